@@ -4,11 +4,18 @@
 
 use serde_json::Value;
 
+/// The name of the record which says that a compensation has followed a failure, and has failed too.
+pub const UNDOING: &str = "(undoing)";
+
 const STATUSES: [&str; 5] = ["status", "status_code", "statusCode", "http_status", "code"];
 const REFUSED: &str = "declin refus reject denied insufficient funds expired invalid found sold stock fraud \
-                       forbidden unauthori limit";
-const LOST: &str = "connection timeout timed json gateway";
+                       forbidden unauthori limit honor 429";
+const LOST: &str = "connection timeout timed json gateway idempoten";
 const FAILED: [&str; 5] = ["error", "failed", "failure", "timeout", "unknown"];
+const OF_MONEY: &str = "refund void revers";
+const OF_ALL: &str = "undo rollback compensat";
+const PAYING: &str = "pay charg debit bill";
+const LOOKING: [&str; 6] = ["look", "lookup", "find", "check", "verify", "reconcile"];
 
 fn has_any(text: &str, parts: &str) -> bool {
     parts.split(' ').any(|part| text.contains(part))
@@ -37,14 +44,18 @@ pub fn is_amount(result: &Value) -> bool {
 pub fn shows_doubt(result: &Value) -> bool {
     match result {
         Value::Bool(is_done) => !is_done,
-        Value::Array(pair) => pair.len() == 2 && !pair[1].is_number() && shows_doubt(&pair[0]),
+        Value::Array(pair) => {
+            pair.len() == 2
+                && !pair[1].is_number()
+                && (shows_doubt(&pair[0]) || pair[1].is_string() && shows_doubt(&pair[1]))
+        }
         Value::Object(_) => {
             let mut statuses = STATUSES.iter().filter_map(|name| number(&result[name]));
             if let Some(status) = statuses.find(|status| (400..600).contains(status)) {
                 return is_lost(status);
             }
             let has_error = !result["error"].is_null() && result["error"] != false && result["error"] != "";
-            let has_failed = result["ok"] == false || result["success"] == false;
+            let has_failed = ["ok", "success", "paid"].iter().any(|name| result[name] == false);
             let said = ["error", "status", "reason", "message"].map(|name| result[name].to_string()).concat();
             (has_error || has_failed || shows_doubt(&result["status"])) && !is_refusal(&said)
         }
@@ -71,15 +82,22 @@ pub fn words(name: &str) -> Vec<String> {
         .collect()
 }
 
-/// Whether a step with this name undoes the one that has missed its answer.
-pub fn undoes(name: &str, missed: &str) -> bool {
+fn says(words: &[String], starts: &str) -> bool {
+    words.iter().any(|word| starts.split(' ').any(|start| word.starts_with(start)))
+}
+
+/// Whether the name of a step says that it undoes something.
+pub fn is_undo(name: &str) -> bool {
+    [OF_MONEY, OF_ALL, "cancel release revert"].iter().any(|starts| says(&words(name), starts))
+}
+
+/// Whether a step with this name undoes the one that has missed its answer, or looks its outcome up.
+pub fn settles(name: &str, missed: &str) -> bool {
     let (own, others) = (words(name), words(missed));
-    let says = |words: &[String], starts: &str| {
-        words.iter().any(|word| starts.split(' ').any(|start| word.starts_with(start)))
-    };
-    let shares = own.iter().any(|word| word.len() > 2 && others.contains(word));
-    let (money, any) = ("refund void revers", "undo rollback compensat");
-    let is_undo =
-        |words: &[String]| says(words, money) || says(words, any) || says(words, "cancel release revert");
-    is_undo(&own) && !is_undo(&others) && (says(&own, money) || shares || own.len() == 1 && says(&own, any))
+    let shares = own.iter().any(|word| word.len() > 2 && others.contains(word))
+        || says(&own, PAYING) && says(&others, PAYING);
+    let looks_up = |words: &[String]| words.iter().any(|word| LOOKING.contains(&&**word));
+    let is_general = says(&own, OF_MONEY) || own.len() == 1 && says(&own, OF_ALL);
+    is_undo(name) && !is_undo(missed) && (is_general || shares)
+        || looks_up(&own) && !looks_up(&others) && shares
 }

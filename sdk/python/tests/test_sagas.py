@@ -7,6 +7,7 @@ import subprocess
 from collections import defaultdict
 from contextlib import nullcontext, suppress
 from email.message import Message
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
@@ -109,6 +110,9 @@ LOOPS = {
     "returned": ("dead", 1, True),
     "counter": ("done", 1, True),
     "payload": ("done", 1, True),
+    "429": ("done", 2, False),
+    "in use": ("done", 1, True),
+    "look up pay": ("done", 2, False),
     "checked": ("done", 2, False),
     "search": ("done", 0, False),
     "declined": ("done", 2, False),
@@ -130,6 +134,8 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
         "page": RuntimeError("invalid JSON in the answer"),
         "context": RuntimeError("no deposit"),
         "unclear": KeyError("id"),
+        "429": HTTPError("", 429, "slow down", Message(), None),
+        "in use": RuntimeError("invalid request: idempotency_key_in_use"),
     }
     errors["context"].__context__ = ConnectionError()
 
@@ -160,7 +166,7 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
                     return None
             if task.body in ("paused", "periodic"):
                 await wait(task.sleep("pause", 0))
-            elif task.body in ("logged", "refund", "release"):
+            elif task.body in ("logged", "refund", "release", "look up pay"):
                 await wait(task.step(task.body, int))
 
     with working(client, form(handle), strict=strict):
@@ -170,14 +176,18 @@ def test_a_loop_that_retries_a_payment_is_reported(client: Client, form: Form, s
             assert (end.state, len({*keys[task]} - {""})) == expected, case
             said = " ".join([*client.queue.why(task).because, *(one.reason for one in end.history or ())])
             assert ("with a new idempotency key" in said) == is_reported, case
-            if end.state == "done" and expected[1] == 2 and case not in ("declined", "402", "unclear", "returned"):
+            if (
+                end.state == "done"
+                and expected[1] == 2
+                and case not in ("declined", "402", "429", "unclear", "returned")
+            ):
                 assert "may have lost only its answer" in said, case
 
 
 @both
 @pytest.mark.parametrize(
     ("case", "state", "paid"),
-    [("loop", "dead", 1), ("handler", "done", 2), ("batch", "done", 2), ("refund", "done", 2)],
+    [("loop", "dead", 1), ("no key", "dead", 1), ("handler", "done", 2), ("batch", "done", 2), ("refund", "done", 2)],
 )
 def test_a_loop_around_two_steps_does_not_repeat_the_first_one(
     client: Client, form: Form, case: str, state: str, paid: int
@@ -186,7 +196,7 @@ def test_a_loop_around_two_steps_does_not_repeat_the_first_one(
 
     async def handle(task: Any, wait: Any) -> None:
         def ship(_: int) -> None:
-            fail() if task.step_key and len(keys) == 1 else None
+            fail() if (case == "no key" or task.step_key) and len(keys) == 1 else None
 
         async def order(item: int) -> bool:
             def pay() -> int:
@@ -215,7 +225,7 @@ def test_results_and_names_are_read_as_in_the_other_sdks() -> None:
     rules = {
         ("in_doubt", "clear"): doubts.shows_doubt,
         ("amounts", "statuses"): doubts.is_amount,
-        ("undoes", "leaves"): lambda pair: doubts.undoes(*pair),
+        ("settles", "leaves"): lambda pair: doubts.settles(*pair),
     }
     for (yes, no), rule in rules.items():
         assert [*filter(rule, cases[yes] + cases[no])] == cases[yes]
@@ -738,3 +748,95 @@ def test_a_refund_follows_either_answer_about_a_budget(client: Client, form: For
         assert books == []
         client.queue.answer(question, answer)
         assert (ended(client, task).state, books) == ("done", ["refund"])
+
+
+@both
+def test_a_second_pass_over_the_failed_items_of_a_batch_is_a_retry(client: Client, form: Form) -> None:
+    keys: defaultdict[int, set[str]] = defaultdict(set)
+
+    async def handle(task: Any, wait: Any) -> None:
+        def pay(item: int) -> None:
+            keys[item].add(task.step_key)
+            fail() if item == 1 else None
+
+        for item in (0, 1, 2, 1):
+            with suppress(OSError):
+                await wait(task.step("pay", pay, item))
+
+    with working(client, form(handle), strict=True):
+        end = ended(client, client.queue.push("work").task)
+    assert (end.state, [*map(len, keys.values())]) == ("dead", [1, 1, 1])
+
+
+@both
+@pytest.mark.parametrize("case", ["nested", "undone", "restart", "child"])
+def test_a_strict_task_does_not_begin_a_payment_again_in_another_way(client: Client, form: Form, case: str) -> None:
+    keys = set[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def pay() -> None:
+            keys.add(task.step_key)
+            fail() if case in ("restart", "child") and len(keys) == 1 else None
+
+        async def order(task: Any, wait: Any) -> None:
+            await wait(task.with_options(retries=0).step("pay", pay))
+            try:
+                await wait(task.step("send", lambda: fail() if len(keys) == 1 else None))
+            except OSError:
+                await wait(task.step("refund", int)) if case == "undone" else None
+                raise
+
+        if task.body:
+            return await order(task, wait)
+        for _ in range(2):
+            with suppress(OSError, synod.FailedError):
+                if case == "child":
+                    return await wait(task.gather([await wait(task.spawn("work", "child"))]))
+                return await wait(task.with_options(retries=0).step("order", partial(form(order), task)))
+            task.restart() if case == "restart" else None
+
+    with working(client, form(handle), strict=True):
+        end = ended(client, task := client.queue.push("work").task)
+    assert (end.state, len(keys)) == (("done", 2) if case == "undone" else ("dead", 1))
+    assert ("with a new idempotency key" in " ".join(client.queue.why(task).because)) == (case != "undone")
+
+
+@both
+def test_a_retry_does_not_send_after_a_refund_that_has_failed(client: Client, form: Form) -> None:
+    books = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def bank(entry: str) -> None:
+            books.append(entry)
+            fail() if len(books) < 3 else None
+
+        try:
+            await wait(task.with_options(retries=0).step("send", bank, "send"))
+        except OSError:
+            await wait(task.with_options(retries=0).step("refund", bank, "refund"))
+            raise
+
+    with working(client, form(handle)):
+        ended(client, task := client.queue.push("work").task)
+        client.queue.retry(task)
+        assert (ended(client, task).state, books) == ("dead", ["send", "refund", "refund"])
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("case", ["step", "function", "child"])
+def test_work_that_the_function_does_not_wait_for_is_reported(client: Client, case: str, strict: bool) -> None:
+    begun = list[Any]()
+
+    async def handle(task: synod.AsyncTask) -> None:
+        async def refund() -> None:
+            await task.step("refund", asyncio.Event().wait)
+
+        if case == "child":
+            await task.spawn("others", name="refund")
+        else:
+            begun.append(asyncio.ensure_future(refund() if case == "function" else task.step("refund", int)))
+
+    with working(client, handle, strict=strict):
+        end = ended(client, task := client.queue.push("work").task)
+    assert end.state == ("dead" if strict else "done")
+    assert "the function has returned without" in " ".join(client.queue.why(task).because)

@@ -5,7 +5,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { isAmount, showsDoubt, undoes } from "../dist/replay/doubts.js";
+import { isAmount, settles, showsDoubt } from "../dist/replay/doubts.js";
+import { described } from "../dist/replay/failures.js";
 import { ended } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
@@ -33,6 +34,7 @@ const CASES = {
   declined: ["done", 2, false],
   names: ["done", 2, false],
   digests: ["done", 2, false],
+  passes: ["dead", 2, true],
   search: ["done", 0, false],
 };
 
@@ -64,7 +66,8 @@ for (const strict of [false, true])
     };
     const order = async (/** @type {import("synod").Task} */ task) => {
       current = task.id;
-      for (const round of ["a", "b"])
+      for (const digest of kind === "passes" ? ["a", "b", "a"] : []) await task.step("pay", pay, { digest }).catch(() => null);
+      for (const round of kind === "passes" ? [] : ["a", "b"])
         try {
           if (kind === "round" || kind === "library") await task.step("reserve", () => null);
           if (kind === "race" && (await task.first(() => task.step("pay", pay), task.receive("late")))[0]) continue;
@@ -86,8 +89,8 @@ for (const strict of [false, true])
       const end = await ended(synod, task);
       const isSaid = JSON.stringify([end.history, await synod.queue.why(task)]).includes("with a new idempotency key");
       const isDoubted = (await synod.queue.why(task)).because.join().includes("lost only its answer");
-      assert.equal(isDoubted, keys.size === 2 && !["declined", "race", "unclear", "returned", strict && "batch"].includes(name), name);
-      assert.deepEqual([end.state, keys.size, isSaid], strict ? [state, paid, isReported] : ["done", paid && 2, isReported], name);
+      assert.equal(isDoubted, (keys.size >= 2 || name === "race") && !["declined", "unclear", "returned", ...(strict ? ["batch", "passes"] : [])].includes(name), name);
+      assert.deepEqual([end.state, keys.size, isSaid], strict ? [state, paid, isReported] : ["done", paid && (name === "passes" ? 3 : 2), isReported], name);
     }
   });
 
@@ -109,7 +112,7 @@ test("a loop around two steps does not repeat the first one, but a handler may",
     return null;
   };
   working(context, synod, order, { strict: true });
-  for (const [name, expected] of Object.entries({ loop: ["dead", 1], handler: ["done", 2], refund: ["done", 2] })) {
+  for (const [name, expected] of Object.entries({ loop: ["dead", 1], "no key": ["dead", 1], handler: ["done", 2], refund: ["done", 2] })) {
     keys.clear();
     const { state } = await ended(synod, (await synod.queue.push("work", name)).task);
     assert.deepEqual([state, keys.size], expected, name);
@@ -119,6 +122,81 @@ test("a loop around two steps does not repeat the first one, but a handler may",
 test("results and names are read as in the other SDKs", () => {
   const cases = JSON.parse(readFileSync(new URL("../../judge/doubts.json", import.meta.url), "utf8"));
   /** @type {[string, string, (value: any) => boolean][]} */
-  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["undoes", "leaves", ([name, missed]) => undoes(name, missed)]];
+  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["settles", "leaves", ([name, missed]) => settles(name, missed)]];
   for (const [yes, no, rule] of rules) assert.deepEqual([...cases[yes], ...cases[no]].filter(rule), cases[yes]);
+});
+
+test("a strict task does not begin a payment again in another way", async (context) => {
+  const { synod } = connect();
+  const keys = new Set();
+  let kind = "";
+  const reset = () => Promise.reject(new Error("socket hang up"));
+  const order = async (/** @type {import("synod").Task} */ task) => {
+    const losesAnswer = ["restart", "child"].includes(kind);
+    await task.step("pay", () => (keys.add(task.stepKey).size === 1 && losesAnswer ? reset() : null), { retries: 0 });
+    await task.step("send", () => (keys.size === 1 ? reset() : null)).catch(async (error) => {
+      if (kind === "undone") await task.step("refund", () => null);
+      throw error;
+    });
+  };
+  const handle = async (/** @type {import("synod").Task} */ task) => {
+    if (task.body) return order(task);
+    for (let round = 0; round < 2; round++)
+      try {
+        if (kind === "child") return void (await task.gather([await task.spawn("work", "child")]));
+        return await task.step("order", () => order(task), { retries: 0 });
+      } catch {
+        if (kind === "restart") await task.restart();
+      }
+  };
+  working(context, synod, handle, { strict: true });
+  for (kind of ["nested", "undone", "restart", "child"]) {
+    keys.clear();
+    const { task } = await synod.queue.push("work", null);
+    const { state } = await ended(synod, task);
+    const isSaid = (await synod.queue.why(task)).because.join().includes("with a new idempotency key");
+    assert.deepEqual([state, keys.size, isSaid], kind === "undone" ? ["done", 2, false] : ["dead", 1, true], kind);
+  }
+});
+
+test("a retry does not send after a refund that has failed", async (context) => {
+  const { synod } = connect();
+  const books = /** @type {string[]} */ ([]);
+  working(context, synod, async (task) => {
+    const bank = (/** @type {string} */ name) => task.step(name, () => (books.push(name) < 3 ? Promise.reject(new Error("reset")) : null), { retries: 0 });
+    await bank("send").catch(async (error) => {
+      await bank("refund");
+      throw error;
+    });
+  });
+  const { task } = await synod.queue.push("work", null);
+  await ended(synod, task);
+  await synod.queue.retry(task);
+  assert.deepEqual([(await ended(synod, task)).state, books], ["dead", ["send", "refund", "refund"]]);
+});
+
+for (const strict of [false, true])
+  test(`work that the handler does not wait for is reported, ${strict ? "with" : "without"} strict`, async (context) => {
+    const { synod } = connect();
+    const handle = async (/** @type {import("synod").Task} */ task) =>
+      void (task.body === "child" ? await task.spawn("others", null) : task.step("refund", () => null));
+    working(context, synod, handle, { strict });
+    for (const kind of ["step", "child"]) {
+      const { task } = await synod.queue.push("work", kind);
+      assert.equal((await ended(synod, task)).state, strict ? "dead" : "done");
+      assert.match((await synod.queue.why(task)).because.join(), /the handler has returned without/);
+    }
+  });
+
+test("the copy of an error keeps the parsed body of a response, unless that may quote a credential", () => {
+  const data = { code: "do_not_honor" };
+  class Reply {
+    data = data;
+    headers = { authorization: "secret" };
+    constructor(/** @type {number} */ status) {
+      this.status = status;
+    }
+  }
+  const kept = [402, 401].map((status) => described(Object.assign(new Error(), { response: new Reply(status) })).fields?.response);
+  assert.deepEqual(kept, [{ status: 402, data }, { status: 401 }]);
 });

@@ -7,6 +7,7 @@
 use super::machine::Call;
 use super::{Failure, Run};
 use crate::doubts;
+use crate::verbs::queue::full::Step;
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 use std::panic::Location;
@@ -22,6 +23,8 @@ pub type Site = &'static Location<'static>;
 pub enum Missed {
     /// A failure in doubt, or the cancel.
     Failure(Failure),
+    /// Any other failure that is no refusal. An earlier step, or one inside of it, may have paid.
+    Other(Failure),
     /// A result that reports such a failure.
     Result,
     /// The function has dropped it.
@@ -53,6 +56,10 @@ pub struct Misses {
     calls: HashMap<String, (Site, u64)>,
     /// The names of the steps that return amounts or ids.
     counting: HashSet<String>,
+    /// Whether a compensation has ended well.
+    pub has_undone: bool,
+    /// The number of the newest failure of a step with `retries`.
+    pub final_failure: Option<u64>,
 }
 
 impl Misses {
@@ -88,7 +95,8 @@ impl Run {
         let name = &call.key.name;
         let is_counting = self.with(|state| {
             let misses = state.replay.misses(&call.key.inside);
-            misses.by_name.retain(|missed, miss| miss.is_cancel() || !doubts::undoes(name, missed));
+            misses.by_name.retain(|missed, miss| miss.is_cancel() || !doubts::settles(name, missed));
+            misses.has_undone |= doubts::is_undo(name);
             misses.counting.extend(doubts::is_amount(result).then(|| name.clone()));
             misses.counting.contains(name)
         });
@@ -116,7 +124,7 @@ impl Run {
         }
         let name = format!("`{:.60}`", miss.name);
         let (what, advice, failure) = match &miss.how {
-            Missed::Failure(failure) => (
+            Missed::Failure(failure) | Missed::Other(failure) => (
                 "has failed",
                 "retry it only with `retries`, and make a refusal `Failure::fatal`",
                 Some(failure.clone()),
@@ -125,11 +133,45 @@ impl Run {
             Missed::Race => ("has lost a race", "give it a `timeout` and `retries` instead", None),
         };
         let repeat = Repeat(format!("{again} {name} {what}, {NEW_KEY}; {advice}; {NAMES}"), failure);
-        if is_own && repeat.1.is_some() {
+        if is_own && matches!(miss.how, Missed::Failure(_)) {
             self.stop(repeat).await;
             return None;
         }
         Some(repeat)
+    }
+
+    /// Without `strict`, the node would take a compensation that fails for one without effect, and repeat the failure before it.
+    pub(super) async fn note_failed_undo(&self, Call { key, seen, must_end, .. }: &Call) {
+        let failure = self.with(|state| state.replay.misses(&key.inside).final_failure);
+        if failure.is_some() && !self.options.is_strict && (*must_end || doubts::is_undo(&key.name)) {
+            let (task, fence, inside) = (self.task.task, self.task.fence, key.inside.clone());
+            let name = doubts::UNDOING.into();
+            let step = Step {
+                task,
+                fence,
+                name,
+                inside,
+                occurrence: failure,
+                seen: Some(*seen),
+                ..Default::default()
+            };
+            // The record of the failure gets the same error.
+            let _ = self.space.send(&step).await;
+        }
+    }
+
+    /// Stops a restart that would give a step in doubt a new key.
+    pub(super) async fn check_restart(&self) {
+        let is_open = |it: &&Miss| matches!(it.how, Missed::Failure(_)) && !it.is_cancel();
+        if let Some(miss) =
+            self.with(|state| state.replay.misses(&None).by_name.values().find(is_open).cloned())
+        {
+            let text = format!(
+                "a restart would repeat `{:.60}` after its failure, {NEW_KEY}; give it `retries`",
+                miss.name
+            );
+            self.stop(Repeat(text, None)).await;
+        }
     }
 
     /// Ends a strict attempt, with the failure if there is one. Any other gets a warning.

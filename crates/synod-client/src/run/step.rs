@@ -23,6 +23,8 @@ const PAUSE_MAX: u32 = 100;
 const IN_DOUBT: &str = "in_doubt";
 /// Marks the failure of a step inside of which a call has followed the cancel, and has failed.
 const UNDOES: &str = "undoes";
+/// Marks the failure of a step inside of which a compensation has ended well.
+const UNDONE: &str = "undone";
 
 /// The default of `body_max_bytes`, and the largest result.
 const BODY_MAX: usize = 1 << 20;
@@ -205,6 +207,9 @@ impl Run {
                     (usage(used.take()), Some(began.elapsed().as_millis() as u64));
                 record.settled = usage(*settled.lock().unwrap_or_else(PoisonError::into_inner));
                 let goes_on = record.retry_ms.is_some();
+                if record.failed && !goes_on {
+                    Box::pin(self.note_failed_undo(&call)).await;
+                }
                 undoes = record.result.as_ref().is_some_and(|about| about[UNDOES] == true);
                 if let Err(failure) = self.write(self.clone().record(call.clone(), record)).await {
                     return self.end_with(failure).await;
@@ -231,10 +236,16 @@ impl Run {
         let about: Value = self.result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
         let failure = Failure { reason, is_fatal: about["fatal"] == true };
-        if about[IN_DOUBT] == true || failure.is_cancel() {
+        let is_open = about[UNDONE] != true && !failure.is_fatal;
+        if is_open && about[IN_DOUBT] == true || failure.is_cancel() {
             self.note_miss(&call, Missed::Failure(failure.clone()));
+        } else if is_open && !doubts::is_refusal(&failure.reason) {
+            self.note_miss(&call, Missed::Other(failure.clone()));
         }
         self.with(|state| {
+            if options.retries.is_some() {
+                state.replay.misses(&call.key.inside).final_failure = record.order;
+            }
             let follows_cancel = state.replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
             *state.replay.has_failed_undo(&call.key.inside) |= follows_cancel || about[UNDOES] == true;
             state.doubtful.extend(record.order.filter(|_| about[IN_DOUBT] == true));
@@ -283,8 +294,14 @@ impl Run {
         let causes = self.causes(failure);
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
         let is_inherited = self.with(|state| causes.iter().any(|order| state.doubtful.contains(order)));
-        if !failure.is_fatal && (has_read_key && !doubts::is_refusal(&failure.reason) || is_inherited) {
+        // The refusal of a later try, such as a rate limit, may say nothing about an earlier one.
+        let is_refused =
+            doubts::is_refusal(&failure.reason) && (tries == 0 || failure.reason.contains("declin"));
+        if !failure.is_fatal && (has_read_key && !is_refused || is_inherited) {
             about[IN_DOUBT] = true.into();
+        }
+        if self.with(|state| state.replay.misses(&Some(call.key.path())).has_undone) {
+            about[UNDONE] = true.into();
         }
         if self.with(|state| *state.replay.has_failed_undo(&Some(call.key.path()))) {
             about[UNDOES] = true.into();

@@ -293,6 +293,23 @@ def test_middleware_does_not_let_a_strict_model_pay_again(client: Client, strict
     assert ("with a new idempotency key" in " ".join(warnings(client, end))) != strict
 
 
+@pytest.mark.parametrize("said", ["Error: no answer", {"ok": False}, "step", "Error: card declined", "paid"])
+def test_a_strict_model_does_not_repeat_a_tool_that_has_told_it_of_a_lost_answer(client: Client, said: Any) -> None:
+    async def pay() -> Any:
+        """Pay."""
+        if said != "step":
+            return bank.keys["pay"].append(current_task().step_key) or said
+        with suppress(ConnectionError):
+            await bank.step("pay", 1, retries=0)
+        return "done"
+
+    bank = Bank()
+    end = answered(client, handler(agent(Counter(), ["pay", "pay"], tools=[pay]), "async"), strict=True)
+    is_clear = said in ("Error: card declined", "paid")
+    assert (end.state, bank.payments()) == (("done", {"pay": 2}) if is_clear else ("dead", {"pay": 1}))
+    assert ("with a new idempotency key" in " ".join(client.queue.why(end.task).because)) != is_clear
+
+
 @pytest.mark.parametrize("place", ["agent", "tool"])
 def test_with_retry_repeats_no_payment(client: Client, place: str) -> None:
     async def order() -> None:

@@ -5,7 +5,8 @@
 import { FatalError, SynodError } from "../errors.js";
 import { ToolCall as Noted } from "../meter/transcript/calls.js";
 import { Transcript } from "../meter/transcript/transcript.js";
-import { endsAttempt } from "../replay/loops.js";
+import { complains, settles } from "../replay/doubts.js";
+import { endsAttempt, leftInDoubt, stopTool } from "../replay/loops.js";
 import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { chain, troubles, verdict } from "../values/providers.js";
@@ -35,6 +36,14 @@ export interface Tool {
   needsApproval?: boolean | ((input: unknown, call: Call) => boolean | PromiseLike<boolean>);
 }
 
+/** The record of a tool. */
+interface Outcome {
+  output?: unknown;
+  error?: string;
+  /** Whether its model reads of a failure that may have had its effect. */
+  inDoubt?: true;
+}
+
 type Status = string | { type: string; reason?: string } | undefined;
 type Rule = (input: unknown, call: Call) => Status | PromiseLike<Status>;
 type ToolCall = Call & { toolName: string; input: unknown };
@@ -60,13 +69,29 @@ export function durableTools(
       typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
     const denial = asks && (await denied(task, { ...call, toolName, input }));
     if (denial) throw new Error(denial);
-    const outcome = await task
+    const { toolsInDoubt } = task.run.scope;
+    // A model words its sentences differently.
+    const given = Object.entries(input ?? {}).filter(([, one]) => !(typeof one === "string" && one.includes(" ")));
+    const subject = stringify([toolName, given.sort(([a], [b]) => a.localeCompare(b))]) ?? "";
+    const outcome: Outcome = await task
       .step(
         cut(`${prefix}${toolName} ${call.toolCallId}`, NAME_MAX),
         (step) => {
           const [{ purse, run }, path] = [task, step.scope.path!];
           purse.reports.tools.add(path);
           step.call.isOfTool = true;
+          const { atKey } = step.call;
+          let hasKey = false;
+          step.call.atKey = () => {
+            hasKey = true;
+            atKey?.();
+            if (toolsInDoubt.has(subject)) stopTool(run, toolName);
+          };
+          const marked = (got: Outcome): Outcome =>
+            leftInDoubt(step.scope) ||
+            (hasKey && !step.scope.hasUndone && complains(got.error === undefined ? got.output : `error: ${got.error}`))
+              ? { ...got, inDoubt: true }
+              : got;
           const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
           const own = endingWith(task, call);
           const carryOut = async (): Promise<unknown> => {
@@ -74,7 +99,9 @@ export function durableTools(
             if (run.isTroubled(path)) noted.threw(run.cause);
             return output;
           };
-          return outcomeOf(task, noted.around(carryOut), own).finally(() => step.used({ calls: 1 }));
+          return outcomeOf(task, noted.around(carryOut), own)
+            .then(marked)
+            .finally(() => step.used({ calls: 1 }));
         },
         ADAPTED as object,
       )
@@ -84,6 +111,8 @@ export function durableTools(
         throw error;
       });
     checkCancel(task.run, seen);
+    for (const [other, name] of toolsInDoubt) if (!outcome.error && settles(toolName, name)) toolsInDoubt.delete(other);
+    if (outcome.inDoubt) toolsInDoubt.set(subject, toolName);
     if (outcome.error !== undefined) throw new Error(outcome.error);
     return outcome.output;
   };
@@ -122,11 +151,7 @@ async function outputOf(tool: Tool, input: unknown, call: Call): Promise<unknown
 }
 
 /** The model reads the error of a tool and replies to it, so the error is recorded too. */
-async function outcomeOf(
-  task: Task<unknown>,
-  running: Promise<unknown>,
-  call: Call,
-): Promise<{ output?: unknown; error?: string }> {
+async function outcomeOf(task: Task<unknown>, running: Promise<unknown>, call: Call): Promise<Outcome> {
   try {
     return { output: await running };
   } catch (error) {

@@ -62,13 +62,13 @@ export interface Miss {
   error: unknown;
   /** The source of its function. */
   code: string;
-  digest: string | undefined;
+  /** Whether it has read its key, and its failure may have had its effect. */
+  isUnclear?: boolean;
 }
 
 /** What tells the next round of a loop from a handler that calls the same step. */
 export interface Made {
   seen: number;
-  digest: string | undefined;
   /** The lines of the program that have called it. Only a strict task has them. */
   site: string | undefined;
 }
@@ -83,14 +83,20 @@ export class Scope {
   readonly asked = new Set<string>();
   /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
   readonly unhandled = new Set<number>();
-  /** By the names of their steps. */
+  /** By the names and digests of their steps. */
   readonly misses = new Map<string, Miss>();
   /** The failure among them that no step has followed yet. */
   newestMiss: Miss | undefined;
-  /** For each name, its newest step. */
+  /** In the same way, the newest steps. */
   readonly made = new Map<string, Made>();
   /** The names of its steps that return amounts or ids. */
   readonly counting = new Set<string>();
+  /** Whether a compensation in it has ended well. */
+  hasUndone = false;
+  /** The number of the newest failure of one of its steps with `retries`. */
+  finalFailure: number | undefined;
+  /** The tools that have told their models of a failure that may have had its effect: their names, by what they were given. */
+  readonly toolsInDoubt = new Map<string, string>();
   /** Whether a step in it has followed the cancel, and has failed. */
   hasFailedUndo = false;
   /** Whether its newest outcome is that of a step. */

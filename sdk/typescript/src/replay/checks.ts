@@ -4,12 +4,14 @@ import { FatalError, OutageError } from "../errors.js";
 import { CUT, unusableOf, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
-import { isMarked } from "./loops.js";
+import { isMarked, lostAnswer } from "./loops.js";
 import { countUnused } from "./questions.js";
 import { type Shown, repetitionOf } from "./records.js";
 import { advice } from "./results.js";
 import type { Run } from "./run.js";
 
+/** Finds the warnings after which a run must still follow its records. */
+const HARMLESS = /` stays, because|lost only its answer|new idempotency key/;
 const WARNINGS_MAX = 5;
 const CAUSES_MAX = 1_000;
 /** After this many unused answers in a row, a task fails instead of asking again. */
@@ -39,6 +41,8 @@ export class Checks {
   actedOn = 0;
   /** For an error, or the failure of a step: the number of the unusable reply that has caused it. */
   readonly badReplies = new WeakMap<object, number>();
+  /** The children that no `gather` has asked for, with the numbers of their spawns. */
+  readonly children = new Map<number, [Call, number]>();
   private readonly warnings = new Set<string>();
 
   constructor(private readonly run: Run) {}
@@ -46,7 +50,7 @@ export class Checks {
   /** Takes the newest warning and the records of earlier runs. */
   begin(warning: string | undefined, records: Shown[]): void {
     const { task, terms } = this.run;
-    this.areOn = Boolean(terms.strict) || !warning;
+    this.areOn = Boolean(terms.strict) || !warning || HARMLESS.test(warning);
     if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
   }
 
@@ -196,6 +200,17 @@ export class Checks {
     this.run.abort(new FatalError(`the question changed in ${count} runs in a row: ${change}; ${ADVICE}`));
   }
 
+  /** Reports what a handler leaves unfinished. Without an outcome in between, it has not lost a race. */
+  leaves(): void {
+    const { calls, seen } = this.run.replay.root;
+    const left = [...calls].find((call) => !call.terms && call.seen === seen && !isBookkeeping(call));
+    if (left) this.warn(`the handler has returned without waiting for \`${left.name.slice(0, 60)}\`; add \`await\``);
+    const [child, number] = [...this.children.values()].at(-1) ?? [];
+    const text = `the handler has returned without gathering \`${child?.name.slice(0, 60)}\`, which is cancelled if it is unfinished`;
+    if (number === seen) this.warn(text);
+    else if (child) this.note(text);
+  }
+
   /** Looks for records that a handler has left out on its way to the end. */
   returned(): void {
     const { task, replay } = this.run;
@@ -213,8 +228,7 @@ export class Checks {
           );
     }
     const doubted = [...replay.records.byId.values()].find((record) => record.state === "failed" && isMarked(record));
-    if (doubted)
-      this.note(`\`${doubted.name.slice(0, 60)}\` may have lost only its answer; check whether it had its effect`);
+    if (doubted) this.note(lostAnswer(doubted));
     const hold = [...replay.waits].find(
       ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,
     );

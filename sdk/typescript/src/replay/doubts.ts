@@ -3,8 +3,8 @@
 // The other SDKs have the same rules, and `sdk/judge/doubts.json` has the cases for all of them.
 
 const REFUSED =
-  /declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit/i;
-const LOST = /connection|timeout|timed|json|gateway/i;
+  /declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor/i;
+const LOST = /connection|timeout|timed|json|gateway|idempoten/i;
 const FAILED = /^\s*(error|failed|failure|timeout|unknown)\s*$/i;
 const STATUSES = ["status", "status_code", "statusCode", "http_status", "code"];
 const LOST_STATUSES = [408, 500, 502, 503, 504];
@@ -12,6 +12,9 @@ const KNOWN_STATUSES = [200, 201, 202, 203, 204, 400, 401, 402, 403, 404, 409, 4
 const OF_MONEY = /^(refund|void|revers)/;
 const OF_ALL = /^(undo|rollback|compensat)/;
 const OF_ONE = /^(cancel|release|revert)/;
+const PAYING = /^(pay|charg|debit|bill)/;
+const LOOKING = /^(look|lookup|find|check|verify|reconcile)$/;
+const COMPLAINT = /error|fail|could.?n.t|unable|try again|unavailable|timeout|timed.out|gateway/i;
 
 /** Whether a text says that a service has answered with a no. */
 export const isRefusal = (text: string): boolean => REFUSED.test(text) && !LOST.test(text);
@@ -25,7 +28,12 @@ export const isAmount = (result: unknown): boolean =>
 
 /** Whether a result reports a failure that is no refusal, such as `false` or `{ status: 504 }`. */
 export function showsDoubt(result: unknown): boolean {
-  if (Array.isArray(result)) return result.length === 2 && typeof result[1] !== "number" && showsDoubt(result[0]);
+  if (Array.isArray(result))
+    return (
+      result.length === 2 &&
+      typeof result[1] !== "number" &&
+      (showsDoubt(result[0]) || (typeof result[1] === "string" && showsDoubt(result[1])))
+    );
   if (typeof result !== "object" || !result)
     return (
       result === false ||
@@ -35,10 +43,14 @@ export function showsDoubt(result: unknown): boolean {
   const fields = result as Record<string, unknown>;
   const found = STATUSES.map((name) => numberOf(fields[name])).find((one) => one >= 400 && one < 600);
   if (found) return LOST_STATUSES.includes(found);
-  const { ok, success, error, status, reason, message } = fields;
-  if (!(error || ok === false || success === false || showsDoubt(status))) return false;
+  const { ok, success, paid, error, status, reason, message } = fields;
+  if (!(error || [ok, success, paid].includes(false) || showsDoubt(status))) return false;
   return !isRefusal(JSON.stringify([error, status, reason, message]));
 }
+
+/** The same for what a tool tells its model, which may be any text. */
+export const complains = (response: unknown): boolean =>
+  showsDoubt(response) || (typeof response === "string" && COMPLAINT.test(response) && !isRefusal(response));
 
 const words = (name: string): string[] =>
   name
@@ -50,10 +62,15 @@ const words = (name: string): string[] =>
 export const isUndo = (name: string): boolean =>
   words(name).some((word) => [OF_MONEY, OF_ALL, OF_ONE].some((start) => start.test(word)));
 
-/** Whether a step with this name undoes the one that has missed its answer. */
-export function undoes(name: string, missed: string): boolean {
-  if (!isUndo(name) || isUndo(missed)) return false;
+/** Whether a step with this name undoes the one that has missed its answer, or looks its outcome up. */
+export function settles(name: string, missed: string): boolean {
   const [own, others] = [words(name), words(missed)];
-  const isGeneral = own.length === 1 && OF_ALL.test(own[0]!);
-  return isGeneral || own.some((word) => OF_MONEY.test(word) || (word.length > 2 && others.includes(word)));
+  const has = (all: string[], kind: RegExp): boolean => all.some((word) => kind.test(word));
+  const shares =
+    (has(own, PAYING) && has(others, PAYING)) || own.some((word) => word.length > 2 && others.includes(word));
+  const isGeneral = has(own, OF_MONEY) || (own.length === 1 && has(own, OF_ALL));
+  if (isUndo(name) && !isUndo(missed) && (isGeneral || shares)) return true;
+  return shares && has(own, LOOKING) && !has(others, LOOKING);
 }
+
+export const maySettle = (name: string): boolean => isUndo(name) || words(name).some((word) => LOOKING.test(word));

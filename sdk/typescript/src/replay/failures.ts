@@ -32,6 +32,8 @@ export interface Described {
   inDoubt?: true | undefined;
   /** The same for any other failure of such a step that is no refusal. */
   unclear?: true | undefined;
+  /** Whether a compensation inside of the step has ended well. */
+  undone?: true | undefined;
   /** Whether a call inside of the step has followed the cancel, and has failed. */
   undoes?: true | undefined;
 }
@@ -61,10 +63,13 @@ function isJson(value: unknown, depth = 8): boolean {
 
 const isKept = (value: unknown): boolean => isJson(value) && (JSON.stringify(value) ?? "").length <= PART_MAX;
 
-/** Properties such as the status of a response. Texts could be credentials. */
+/** Properties such as the status of a response, and its parsed body. Other texts could be credentials. */
 function numbersOf(value: unknown): object | undefined {
   const all = Object.entries({ status: (value as Response).status, ...(value as object) });
   const numbers = ArrayBuffer.isView(value) ? [] : all.filter(([, inner]) => Number.isFinite(inner)).slice(0, 20);
+  const { status, data } = value as { status?: unknown; data?: unknown };
+  if (Number.isFinite(status) && ![401, 403].includes(status as number) && data && isKept(data))
+    numbers.push(["data", structuredClone(data)]);
   return typeof value === "object" && numbers.length ? Object.fromEntries(numbers) : undefined;
 }
 

@@ -6,8 +6,8 @@
 
 import { FatalError, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { chain, verdict } from "../values/providers.js";
-import type { Call, Miss } from "./call.js";
-import { isAmount, isRefusal, isUndo, showsDoubt, undoes } from "./doubts.js";
+import type { Call, Miss, Scope } from "./call.js";
+import { isAmount, isRefusal, isUndo, maySettle, settles, showsDoubt } from "./doubts.js";
 import type { Described } from "./failures.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
@@ -54,17 +54,22 @@ const isUnclear = (record?: Shown): boolean =>
 /** Whether a step that fails with this error, or one inside of it, shows signs of a lost answer. */
 function isInDoubt({ run, call }: Step, error: unknown): boolean {
   // These statuses say nothing about an earlier try.
-  if (isMarked(call.lastTry) && [409, 429].includes(statusOf(error))) return true;
+  if (isMarked(call.lastTry) && [401, 403, 409, 429].includes(statusOf(error))) return true;
+  if (call.hasReadKey && chain(error).some((one) => /idempoten/i.test(`${one.code} ${one.message}`))) return true;
   return Boolean(call.hasReadKey && isOfNetwork(error)) || run.checks.causes(error).some(isMarked);
 }
 
+function isRefused(error: unknown): boolean {
+  const [status, isNo] = [statusOf(error), (one: Failed) => isRefusal(`${one.name} ${one.code} ${one.message}`)];
+  return status ? status !== 408 && status < 500 : chain(error).some((one) => one instanceof FatalError || isNo(one));
+}
+
 /** What the record of a failure says about its effect. */
-export function marksOf(step: Step, error: unknown): Pick<Described, "inDoubt" | "unclear"> {
-  if (isInDoubt(step, error)) return { inDoubt: true };
-  if (!step.call.hasReadKey && !step.run.checks.causes(error).some(isUnclear)) return {};
-  const isNo = (one: Failed): boolean =>
-    one instanceof FatalError || isRefusal(`${one.name} ${one.code} ${one.message}`);
-  return statusOf(error) || chain(error).some(isNo) ? {} : { unclear: true };
+export function marksOf(step: Step, error: unknown): Pick<Described, "inDoubt" | "unclear" | "undone"> {
+  const undone = step.scope.hasUndone || undefined;
+  if (isInDoubt(step, error)) return { inDoubt: true, undone };
+  const hasKey = step.call.hasReadKey || step.run.checks.causes(error).some(isUnclear);
+  return { unclear: (hasKey && !isRefused(error)) || undefined, undone };
 }
 
 /** Whether a model must not read the error of its tool, because it may call that again under a new key. */
@@ -99,32 +104,56 @@ const siteOf = (): string =>
 const isSameSite = (one = "", other = ""): boolean =>
   `${one},`.startsWith(`${other},`) || `${other},`.startsWith(`${one},`);
 
-/** Takes the error that a step of the handler has thrown, with its record if it has one. */
-export function noteMiss(call: Call, body: unknown, terms: StepOptions, error: unknown, record?: Shown): void {
-  const miss = { call, error, code: String(body), digest: terms.digest };
-  if (isMarked(record) && terms.retries === undefined) call.scope.newestMiss = miss;
-  if (isUnclear(record) || error instanceof TaskCancelled || error instanceof WithdrawnError)
-    call.scope.misses.set(call.name, miss);
+/** A call with another digest is a new one. */
+const labelOf = ({ name }: Call, { digest }: StepOptions): string => JSON.stringify([name, digest]);
+
+/** Takes the error that a step of the handler has thrown, with its record if it has one. Without a key, it may still begin a round again. */
+export function noteMiss(
+  run: Run,
+  call: Call,
+  body: unknown,
+  terms: StepOptions,
+  error: unknown,
+  record?: Shown,
+): void {
+  const { scope } = call;
+  const miss = { call, error, code: String(body), isUnclear: isUnclear(record) };
+  if (record?.last) scope.finalFailure = record.order;
+  if ((record?.result as Described | undefined)?.undone && !(error instanceof TaskCancelled)) return;
+  if (isMarked(record) && !record?.last) scope.newestMiss = miss;
+  if (error instanceof WithdrawnError && call.hasReadKey && !run.replay.isOver) run.checks.note(lostAnswer(call));
+  if (
+    error instanceof TaskCancelled ||
+    error instanceof WithdrawnError ||
+    miss.isUnclear ||
+    (record && !isRefused(error))
+  )
+    scope.misses.set(labelOf(call, terms), miss);
 }
 
-export function noteResult(call: Call, { digest }: StepOptions, result: unknown): void {
+export const lostAnswer = (step: { name: string }): string =>
+  `${shown(step)} may have lost only its answer; check whether it had its effect`;
+
+export function noteResult(call: Call, terms: StepOptions, result: unknown): void {
   const { name, scope } = call;
-  for (const [missed, { error }] of scope.misses.size && isUndo(name) ? scope.misses : [])
-    if (!(error instanceof TaskCancelled) && undoes(name, missed)) scope.misses.delete(missed);
+  scope.hasUndone ||= scope.misses.size > 0 && isUndo(name);
+  for (const [label, { error, call: missed }] of scope.misses.size && maySettle(name) ? scope.misses : [])
+    if (!(error instanceof TaskCancelled) && settles(name, missed.name)) scope.misses.delete(label);
   if (isAmount(result)) scope.counting.add(name);
   else if (!scope.counting.has(name) && showsDoubt(result))
-    scope.misses.set(name, { call, error: undefined, code: "", digest });
+    scope.misses.set(labelOf(call, terms), { call, error: undefined, code: "" });
 }
 
 /** Looks whether a step repeats one that has missed its result, or begins the round of that step again. */
-export function checkLoop(run: Run, call: Call, body: unknown, { digest }: StepOptions): void {
+export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOptions): void {
   const { misses, made, newestMiss } = call.scope;
-  const [own, previous] = [misses.get(call.name), made.get(call.name)];
+  const label = labelOf(call, terms);
+  const [own, previous] = [misses.get(label), made.get(label)];
   const site = run.terms.strict ? siteOf() : undefined;
-  made.set(call.name, { seen: call.seen, digest, site });
-  misses.delete(call.name);
+  made.set(label, { seen: call.seen, site });
+  misses.delete(label);
   call.scope.newestMiss = undefined;
-  if (run.replay.records.byId.has(call.id) || !previous || previous.digest !== digest) return;
+  if (run.replay.records.byId.has(call.id) || !previous) return;
   if (own?.error instanceof TaskCancelled) {
     const again = `${shown(call)} is called again after its cancel`;
     if (call.mustEnd || own.code !== String(body)) return;
@@ -134,7 +163,7 @@ export function checkLoop(run: Run, call: Call, body: unknown, { digest }: StepO
       );
     [call.seen, call.isShielded] = [own.call.seen, false];
     run.checks.note(`${again}, and gets it again; let \`TaskCancelled\` pass, and make a compensation \`shielded\``);
-  } else if (own && hasFailed(own)) stop(run, call, own);
+  } else if (own?.isUnclear) stop(run, call, own);
   else if (own) stopAtKey(run, call, () => own);
   else if (call.mustEnd || isUndo(call.name)) return;
   else if (newestMiss && isRetrying()) stop(run, call, newestMiss);
@@ -144,7 +173,7 @@ export function checkLoop(run: Run, call: Call, body: unknown, { digest }: StepO
     );
 }
 
-const shown = ({ name }: Call): string => `\`${name.slice(0, 60)}\``;
+const shown = ({ name }: { name: string }): string => `\`${name.slice(0, 60)}\``;
 
 const hasFailed = ({ error }: Miss): boolean =>
   error !== undefined && !(error instanceof WithdrawnError || error instanceof TaskCancelled);
@@ -160,9 +189,48 @@ function stopAtKey(run: Run, call: Call, find: () => Miss | undefined): void {
 /** Ends a strict attempt, with the failure if there is one. Any other gets a warning. */
 function stop(run: Run, call: Call, miss: Miss): Error | undefined {
   const [what, advice] = hasFailed(miss) ? FAILED : miss.error ? RACED : RETURNED;
-  const text = `${shown(call)} is called again after ${shown(miss.call)} ${what}, with a new idempotency key; ${advice}; if it is a new call, give it a name of its own`;
+  const text = repeated(call, miss.call, what!, advice!);
   if (!run.terms.strict) return void run.checks.note(text);
   const error = hasFailed(miss) ? new SynodError(text, { cause: miss.error }) : new FatalError(text);
   run.abort(error);
   return error;
+}
+
+const repeated = (call: { name: string }, missed: { name: string }, what: string, advice: string): string =>
+  `${shown(call)} is called again after ${shown(missed)} ${what}, with a new idempotency key; ${advice}; if it is a new call, give it a name of its own`;
+
+/** Stops a tool that its model calls again after a failure that may have had its effect. */
+export function stopTool(run: Run, name: string): void {
+  const text = repeated({ name }, { name }, "has failed", "retry it only with `retries`");
+  run.checks.warn(text);
+  if (run.terms.strict) throw new FatalError(text);
+}
+
+/** The step of a scope whose failure may have had its effect. */
+export const leftInDoubt = (scope: Scope): Call | undefined =>
+  [...scope.misses.values()].find((miss) => miss.isUnclear)?.call;
+
+/** Looks whether a child takes the place of one that has died of a lost answer. */
+export async function checkSpawn(run: Run, call: Call, dead: Shown): Promise<void> {
+  const { steps = [] } = await run.task.holder.queue.steps(dead.child!, { all: true, limit: 1_000 });
+  const isSettled = ({ name }: { name: string }) =>
+    steps.some((one) => one.state === "done" && settles(one.name, name));
+  if (steps.some((one) => one.state === "failed" && isMarked(one) && !isSettled(one)))
+    run.checks.warn(
+      repeated(
+        call,
+        call,
+        "has died of a lost answer",
+        `continue the old one with \`synod queue retry ${dead.child}\``,
+      ),
+    );
+}
+
+/** Without `strict`, the node would take a compensation that fails for one without effect, and repeat the failure before it. */
+export async function noteFailedUndo(
+  { terms, task }: Run,
+  { name, inside, seen, scope, mustEnd }: Call,
+): Promise<void> {
+  if (!terms.strict && scope.finalFailure && (mustEnd || isUndo(name)))
+    await task.holder.queue.step(task.id, task.fence, "(undoing)", { inside, seen, occurrence: scope.finalFailure });
 }

@@ -404,6 +404,7 @@ export class Run {
   async returned(): Promise<void> {
     const { replay } = this;
     if (this.owed.length) await atMost(LATE_MS, Promise.all(this.owed));
+    if (!replay.isOver) this.checks.leaves();
     const isAsked = (call: Call): boolean => call.kind === "answer" && !call.inside && call.seen === replay.root.seen;
     const isLeft = (): boolean => [...replay.fresh].some((call) => !call.inside) || [...replay.waits].some(isAsked);
     while (!replay.isOver && isLeft()) await new Promise<void>((done) => this.onChange.push(done));

@@ -10,7 +10,7 @@ import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
 import { type Described, copied, described } from "./failures.js";
 import { type Next, atWork } from "./keys.js";
-import { checkLoop, marksOf, noteMiss, noteResult } from "./loops.js";
+import { checkLoop, marksOf, noteFailedUndo, noteMiss, noteResult } from "./loops.js";
 import { PAUSE, Replay } from "./machine.js";
 import { checkSubject } from "./questions.js";
 import { OWN, type Shown } from "./records.js";
@@ -122,7 +122,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
     if (terms.isAdapted) replay.adapted.add(call);
     record = await outcome(run, call, () => tries.carryOut());
   } catch (error) {
-    if (isOwn) noteMiss(call, body, terms, error);
+    if (isOwn) noteMiss(run, call, body, terms, error);
     throw error;
   } finally {
     replay.adapted.delete(call);
@@ -136,7 +136,7 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
     // The node does not list this field.
     record.last = terms.retries !== undefined;
     call.scope.hasFailedUndo ||= call.seen >= (replay.records.cancel?.order ?? Infinity) || undoes(record);
-    if (isOwn) noteMiss(call, body, terms, error, record);
+    if (isOwn) noteMiss(run, call, body, terms, error, record);
     throw error;
   }
   if (digest !== undefined && ![undefined, OWN, digest].includes(record.digest))
@@ -302,7 +302,8 @@ class Tries {
       if (!lost || !isChecked) return fields;
       const text = `the step \`${name}\` cannot return its value as it is: ${lost}; return plain data, or give the step a \`schema\``;
       if (run.terms.strict) return void run.abort(new FatalError(text));
-      note(run, text);
+      if (value instanceof Response) run.checks.note(text);
+      else note(run, text);
       return fields;
     } catch (error) {
       return void run.abort(
@@ -379,6 +380,8 @@ class Tries {
         throw error;
       return send(await inBlob(task.holder, fields));
     };
+    // The record of the failure gets the same error.
+    if (own.last !== undefined) await noteFailedUndo(run, call).catch(() => undefined);
     const reply = await (sizeOf(fields) > BODY_MAX ? asBlob() : send().catch(asBlob)).catch((error: Error) => {
       // After an unknown outcome it may be counted.
       if (fields.usage && !(error instanceof UnknownError)) task.count(fields.usage);

@@ -6,8 +6,9 @@ import { around, callAround, here, inCall } from "../transport/blocks.js";
 import { stringify } from "../values/json.js";
 import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
-import { type Call, QUESTION_MAX, checksum, fieldsOf, shortened } from "./call.js";
+import { type Call, QUESTION_MAX, checksum, fieldsOf, idOf, shortened } from "./call.js";
 import { type Block, atWork, renewal } from "./keys.js";
+import { checkSpawn } from "./loops.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
 import { outcome, release, resultOf } from "./steps.js";
@@ -203,6 +204,11 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
   const { inside, kind, name, occurrence } = call;
   let refusal: Refusal | undefined;
   const push = async (): Promise<void> => {
+    const dead = replay.records.byId.get(idOf({ ...call, occurrence: occurrence - 1 }));
+    if (dead?.state === "dead" && dead.input === call.input && !replay.records.byId.has(call.id)) {
+      await checkSpawn(run, call, dead);
+      if (run.cause) return;
+    }
     try {
       const pushed = await task.client.queue.push(queue, body, {
         ...terms,
@@ -228,6 +234,7 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
   if (refusal) throw refusal;
   if ((record.input ?? call.input) !== call.input && !replay.isAdapted)
     run.checks.depart(`the child \`${name}\` was recorded with another input`, record);
+  run.checks.children.set(record.child!, [call, call.scope.seen]);
   return replay.isOver && !task.lost ? run.stall() : record.child!;
 }
 
@@ -236,6 +243,7 @@ export async function gather(run: Run, children: readonly Child[], all: boolean)
   if (!Array.isArray(children) || !children.every((child) => child instanceof Child))
     throw new FatalError("`task.gather` takes a list of children; await each `task.spawn` first");
   if (!children.length) return [];
+  for (const { id } of children) run.checks.children.delete(id);
   const deciding = await wait(run, run.call("gather", "gather", "children"), {
     children: children.map(({ id }) => id),
     all,

@@ -8,11 +8,12 @@ import { type AgentOptions, callAgent } from "../a2a/call.js";
 import { metadataOf, textOf } from "../a2a/parts.js";
 import type { TypedQueue } from "../client/calls.js";
 import type { Synod, Transaction } from "../client/client.js";
-import { TaskCancelled } from "../errors.js";
+import { FatalError, TaskCancelled } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { bytes, toApi } from "../names.js";
 import { type Entrant, type Winner, branched, first } from "../replay/first.js";
 import { Halted, never } from "../replay/halt.js";
+import { leftInDoubt } from "../replay/loops.js";
 import { Questions } from "../replay/questions.js";
 import { type Durable, Run } from "../replay/run.js";
 import { LEAVING } from "../transport/lease.js";
@@ -302,8 +303,19 @@ export class Task<Body = Payload> extends Held<Body> {
     return this.calling<number>((run) => version(run, name, newest));
   }
 
+  /** Inside of a step: its `key`. */
+  get stepKey(): string {
+    if (!this.run.current)
+      throw new FatalError("`stepKey` has a value only inside of a step; read it in the function of the step");
+    return this.run.current.key;
+  }
+
   /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. */
   restart(body?: Payload): Promise<never> {
+    const doubted = leftInDoubt(this.run.replay.root)?.name.slice(0, 60);
+    const text = `a restart would repeat \`${doubted}\` after its failure, with a new idempotency key; give it \`retries\``;
+    if (doubted && this.terms.strict) return this.run.fail(new FatalError(text));
+    if (doubted) this.run.checks.note(text);
     return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));
   }
 

@@ -75,6 +75,20 @@ for (const [form, run] of Object.entries(forms)) {
       assert.deepEqual([state, keys.length, new Set(keys).size, isWarned], ["done", strict ? 2 : 1, 1, !strict]);
     });
 
+  for (const said of ["Error: no answer", "Error: card declined"])
+    test(`${form}: a strict model repeats a payment only after a refusal: ${said}`, async (context) => {
+      const [{ synod }, keys] = [connect(), new Set()];
+      const handler = (/** @type {Task} */ task) => {
+        const pay = tool({ inputSchema: z.object({ why: z.string() }), execute: () => (keys.add(task.stepKey), said) });
+        return run(task, { model: new Mock(script([[call("pay", "p", { why: "it is due" })], [call("pay", "q", { why: "once more" })]])), tools: { pay } });
+      };
+      working(context, synod, handler, { strict: true });
+      const { task } = await synod.queue.push("work", null);
+      const { state } = await ended(synod, task);
+      const isSaid = (await synod.queue.why(task)).because.join().includes("with a new idempotency key");
+      assert.deepEqual([state, keys.size, isSaid], said.includes("declined") ? ["done", 2, false] : ["dead", 1, true]);
+    });
+
   test(`${form}: a call that the framework repeats is one step`, async (context) => {
     const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 1 && fail(busy()) })];
     working(context, synod, (task) => run(task, settings));

@@ -93,9 +93,12 @@ fn a_loop_around_a_payment_is_noticed_in_rust() {
 
 #[test]
 fn a_loop_around_two_steps_does_not_repeat_the_first_one_but_a_handler_may() {
-    for (case, expected) in
-        [("loop", ("done", 1, true)), ("retries", ("dead", 1, true)), ("handler", ("done", 2, false))]
-    {
+    for (case, expected) in [
+        ("loop", ("done", 1, true)),
+        ("no key", ("dead", 1, true)),
+        ("retries", ("dead", 1, true)),
+        ("handler", ("done", 2, false)),
+    ] {
         let (house, keys) = (&House::open(), &Mutex::new(HashSet::new()));
         let (space, task, is_down) = (house.space().agent("heron"), push(house), &Mutex::new(true));
         let pay = |step: synod_client::RunningStep| async move {
@@ -103,7 +106,9 @@ fn a_loop_around_two_steps_does_not_repeat_the_first_one_but_a_handler_may() {
             Ok(keys.lock().unwrap().insert(key))
         };
         let ship = |step: synod_client::RunningStep| async move {
-            step.key().await?;
+            if case != "no key" {
+                step.key().await?;
+            }
             if std::mem::take(&mut *is_down.lock().unwrap()) { Err(Failure::new("reset")) } else { Ok(()) }
         };
         let plain = StepOptions::default();
@@ -132,11 +137,11 @@ fn a_loop_around_two_steps_does_not_repeat_the_first_one_but_a_handler_may() {
 #[test]
 fn results_and_names_are_read_as_in_the_other_sdks() {
     let cases: Value = serde_json::from_str(include_str!("../../../../../sdk/judge/doubts.json")).unwrap();
-    let undoes = |pair: &Value| doubts::undoes(pair[0].as_str().unwrap(), pair[1].as_str().unwrap());
-    let rules: [(&str, &str, fn(&Value) -> bool); 3] = [
-        ("in_doubt", "clear", doubts::shows_doubt),
+    let settles = |pair: &Value| doubts::settles(pair[0].as_str().unwrap(), pair[1].as_str().unwrap());
+    let rules = [
+        ("in_doubt", "clear", doubts::shows_doubt as fn(&Value) -> bool),
         ("amounts", "statuses", doubts::is_amount),
-        ("undoes", "leaves", undoes),
+        ("settles", "leaves", settles),
     ];
     for (yes, no, rule) in rules {
         cases[yes].as_array().unwrap().iter().for_each(|case| assert!(rule(case), "{case}"));
@@ -162,7 +167,12 @@ fn a_loop_around_a_payment_is_noticed_in_the_shell() {
         (r#"synod step pay -- sh -c "$pay || ! echo declined" && break"#, ("done", 2, false)),
         ("synod step pay -- sh pay.sh && break; synod step refund -- true", ("done", 2, false)),
         ("synod step pay -- sh pay.sh && break; synod step refund -- false || true", ("dead", 1, true)),
+        (
+            r#"synod step pay -- sh -c "$pay; true"; synod step send -- sh -c '[ -f sent ] || ! touch sent' && break"#,
+            ("done", 1, true),
+        ),
         ("synod step pay -- sh pay.sh $n || true", ("done", 2, false)),
+        ("synod step pay -- sh pay.sh && break; synod step pay -- true", ("dead", 1, true)),
         (
             "synod step probe -- sh -c 'touch keys; [ -f again ] || ! touch again' && break",
             ("done", 0, false),
@@ -179,4 +189,49 @@ fn a_loop_around_a_payment_is_noticed_in_the_shell() {
             assert_eq!((&*state, keys.len(), is_said), expected, "{round} {flags:?}: {said:?}");
         }
     }
+}
+
+#[test]
+fn a_retry_does_not_send_after_a_refund_that_has_failed() {
+    let script = "synod step send --retries 0 -- sh -c 'echo send >> books; false' && exit
+        synod step refund --retries 0 -- sh -c 'echo refund >> books; false'";
+    let (house, books) = (&House::open(), &Mutex::new(Vec::new()));
+    let (space, task) = (house.space().agent("heron"), push(house));
+    let function = |run: Run| async move {
+        let (once, mut last) = (StepOptions::default().retries(0, Duration::ZERO), Ok(()));
+        for name in ["send", "refund"] {
+            let fail = |_| async move {
+                books.lock().unwrap().push(name);
+                Err(Failure::new(format!("no answer to {name}")))
+            };
+            last = run.step_with(name, once, fail).await;
+        }
+        last
+    };
+    for _ in 0..2 {
+        block(async {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().pop().unwrap();
+            space.queue().run_with(claimed, RunOptions::default(), function).await.unwrap();
+        });
+        house.ask(&format!("queue retry {task}"));
+    }
+    assert_eq!(*books.lock().unwrap(), ["send", "refund", "refund"]);
+    let house = House::open();
+    let task = push(&house);
+    for _ in 0..2 {
+        drain_with(&house, &[], script);
+        house.ask(&format!("queue retry {task}"));
+    }
+    assert_eq!(house.lines("books"), ["send", "refund", "refund"]);
+}
+
+#[test]
+fn a_key_that_the_calling_shell_has_replaced_is_an_error() {
+    let house = House::open();
+    push(&house);
+    let script =
+        r#"synod step pay -- touch paid "Idempotency-Key: $SYNOD_STEP_KEY" 2> said || echo refused > paid"#;
+    drain_with(&house, &[], script);
+    assert_eq!(house.lines("paid"), ["refused"]);
+    assert!(house.lines("said").concat().contains("has no key"));
 }

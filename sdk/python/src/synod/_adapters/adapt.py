@@ -26,7 +26,7 @@ from typing import Any, TypeVar
 
 from .._errors import FatalError
 from .._meter.purse import UsedUp
-from .._replay import calls, nodes, results, timeouts
+from .._replay import calls, nodes, repeats, results, timeouts
 from .._replay.machine import Phase
 from .._replay.records import CANCEL, RUN
 from .._replay.run import Run
@@ -373,13 +373,18 @@ async def tool_step(
 
     async def counted() -> Any:
         task._purse.reports.tools.add((scope := task._run.scope).path)
-        assert scope.call
-        scope.call.is_of_tool, scope.call.tool = True, call
+        own = scope.call
+        assert own
+        own.is_of_tool, own.tool = True, call
         try:
             result = await call.told(task, body)
         except Exception as error:
             note_undo(task, error) if not is_reaction else None
             raise
+        if repeats.is_left_in_doubt(scope) or (
+            scope.has_key_inside and not scope.has_undone and call.complains(result)
+        ):
+            await on_thread(lambda: repeats.note_tool(task._run, own))
         task._count({"calls": 0 if scope.usage and scope.usage["calls"] else 1}, scope)
         return result
 

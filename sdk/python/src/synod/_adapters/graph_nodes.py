@@ -154,9 +154,9 @@ class _Node:
             run.report_skipped(None, skipped)
         for untold in self.visit.untold.values():  # Middleware has made a message of it.
             if loops.ends_attempt(run, untold):
-                error = SynodError(f"a tool may have lost only its answer, so its model is not told of {untold!r:.200}")
-                error.__cause__ = untold
-                run.abort(error)
+                lost = SynodError(f"a tool may have lost only its answer, so its model is not told of {untold!r:.200}")
+                lost.__cause__ = untold
+                run.abort(lost)
         if self.unanswered:
             run.warn(CANNOT_ASK)
         if self._has_unused_no():

@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from .._replay import doubts
 from .._replay.calls import CONTROL
 from .._replay.threads import on_new_thread
 from .._transcript import writer
@@ -50,6 +51,11 @@ class ToolCall:
     is_put_off: Callable[[Any], bool] = lambda _: False
     """Whether a result only says that the call will be made later."""
     agent: str | None = None
+
+    def complains(self, result: Any) -> bool:
+        """Whether its model reads of a failure that is no refusal."""
+        said = () if self.is_put_off(result) else self.outcome(result).get(writer.OUTPUT, ())
+        return any(doubts.complains(part.get("response")) for message in said for part in message["parts"])
 
     async def told(self, task: Task[Any], body: Callable[[], Awaitable[Any]]) -> Any:
         """Call the tool and write the call, unless it has only stopped to wait."""

@@ -10,6 +10,7 @@ import inspect
 import time
 from asyncio import CancelledError
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any
 
 from .._client.repeats import steps_from
@@ -175,7 +176,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         loops.note_cancel(call, function, options.digest) if is_own else None
         raise
     except CancelledError:
-        loops.note_withdrawal(call, function, options.digest) if is_own else None
+        loops.note_withdrawal(run, call, function, options.digest) if is_own else None
         raise
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
@@ -190,7 +191,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if is_own and isinstance(failure, TaskCancelled):
             loops.note_cancel(call, function, options.digest)
         elif is_own:
-            loops.note_failure(call, function, options.digest, record)
+            loops.note_failure(call, function, options.digest, record, failure)
         raise failure
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
@@ -309,6 +310,9 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
     ):
         if own:
             fields[field] = own
+    if "last" in fields and (undoing := loops.undoing(run, call)):
+        with suppress(SynodError):  # The record of the failure gets the same error.
+            await run.blocking(lambda: run.record(undoing, {"result": None, "seen": call.seen}))
     await _record(run, call, fields, run.task._take_usage(scope))
     return ("retry_ms" in fields or call.awaits_cancel) and call.stage is Stage.RUNNING
 
@@ -457,7 +461,10 @@ async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, ter
     """Return the recorded child, or push it."""
     call.work = functools.partial(_work, run, call, _push, queue, body, terms)
     call.scope.unhandled.clear()
-    return Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
+    await loops.check_spawn(run, call)
+    child: Child[Any] = Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
+    run.dropped.children[child.id] = call, call.scope.seen
+    return child
 
 
 async def _push(run: Run, call: Call, queue: str, body: Any, terms: Fields) -> None:
@@ -465,7 +472,10 @@ async def _push(run: Run, call: Call, queue: str, body: Any, terms: Fields) -> N
         io = run.io().of(run.task._client._in_spans()) if trace.is_on() else run.io()
         pushed = await io.queue.push(queue, body, step=call.key.name, fence=run.task.fence, **call.fields(), **terms)
         with run.changed:
-            run.replay.recorded(call, {"kind": "child", "state": "open", "child": pushed.task, "number": pushed.order})
+            run.replay.recorded(
+                call,
+                {"kind": "child", "state": "open", "child": pushed.task, "number": pushed.order, "input": call.input},
+            )
 
     try:
         if run.output.needs_flush:
@@ -487,6 +497,8 @@ async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_ex
 
     if not children:
         return []
+    for child in children:
+        run.dropped.children.pop(child.id, None)
     call.terms, call.locks = {"children": [child.id for child in children], "all": return_exceptions}, lock_names()
     deciding = await _outcome(run, call)
     if deciding["state"] != "done" and not return_exceptions:

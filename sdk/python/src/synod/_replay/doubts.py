@@ -12,12 +12,12 @@ from .._values.tagged import attributes
 
 LOST = re.compile(
     r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
-    r"|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b",
+    r"|idempoten|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b",
     re.IGNORECASE,
 )
 """Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
 REFUSED = re.compile(
-    r"declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit"
+    r"declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor"
     r"|(http|status|code|error|answered|returned|responded|says)\W{1,3}4\d\d\b",
     re.IGNORECASE,
 )
@@ -27,6 +27,9 @@ KNOWN_STATUSES = {*range(200, 205), *range(400, 405), 409, 422, 429, *LOST_STATU
 FAILED = {"error", "failed", "failure", "timeout", "unknown"}
 OF_MONEY, OF_ALL = ("refund", "void", "revers"), ("undo", "rollback", "compensat")
 UNDOING = (*OF_MONEY, *OF_ALL, "cancel", "release", "revert")
+PAYING = ("pay", "charg", "debit", "bill")
+LOOKING = {"look", "lookup", "find", "check", "verify", "reconcile"}
+COMPLAINT = re.compile(r"error|fail|could.?n.t|unable|try again|unavailable|timeout|timed.out|gateway", re.IGNORECASE)
 
 
 def is_refusal(text: str) -> bool:
@@ -51,16 +54,23 @@ def shows_doubt(result: Any) -> bool:
         is_failed = isinstance(result, str) and len(result) < 20 and result.strip().lower() in FAILED
         return result is False or is_failed or _number(result) in LOST_STATUSES
     if isinstance(result, (list, tuple)):
-        return len(result) == 2 and not isinstance(result[1], (int, float)) and shows_doubt(result[0])
+        is_pair = len(result) == 2 and not isinstance(result[1], (int, float))
+        return is_pair and (shows_doubt(result[0]) or (isinstance(result[1], str) and shows_doubt(result[1])))
     if not (fields := result if isinstance(result, dict) else attributes(result)):
         return False
     numbers = (_number(fields.get(name)) for name in STATUSES)
     if status := next((one for one in numbers if one and 400 <= one < 600), None):
         return status in LOST_STATUSES
-    has_failed = fields.get("error") or any(fields.get(name) is False for name in ("ok", "success"))
+    has_failed = fields.get("error") or any(fields.get(name) is False for name in ("ok", "success", "paid"))
     if not has_failed and not shows_doubt(fields.get("status")):
         return False
     return not is_refusal(f"{[fields.get(name) for name in ('error', 'status', 'reason', 'message')]!r:.1000}")
+
+
+def complains(response: Any) -> bool:
+    """The same for what a tool tells its model, which may be any text."""
+    is_complaint = isinstance(response, str) and COMPLAINT.search(text := response[:1_000]) and not is_refusal(text)
+    return bool(is_complaint) or shows_doubt(response)
 
 
 def _words(name: str) -> list[str]:
@@ -72,10 +82,16 @@ def is_undo(name: str) -> bool:
     return any(word.startswith(UNDOING) for word in _words(name))
 
 
-def undoes(name: str, missed: str) -> bool:
-    """Whether a step with this name undoes the one that has missed its answer."""
-    if not is_undo(name) or is_undo(missed):
-        return False
+def settles(name: str, missed: str) -> bool:
+    """Whether a step with this name undoes the one that has missed its answer, or looks its outcome up."""
     own, others = _words(name), _words(missed)
-    is_general = len(own) == 1 and own[0].startswith(OF_ALL)
-    return is_general or any(word.startswith(OF_MONEY) or (len(word) > 2 and word in others) for word in own)
+    are_payments = all(any(word.startswith(PAYING) for word in words) for words in (own, others))
+    shares = are_payments or any(len(word) > 2 and word in others for word in own)
+    is_general = any(word.startswith(OF_MONEY) for word in own) or (len(own) == 1 and own[0].startswith(OF_ALL))
+    if is_undo(name) and not is_undo(missed) and (is_general or shares):
+        return True
+    return shares and not LOOKING.isdisjoint(own) and LOOKING.isdisjoint(others)
+
+
+def may_settle(name: str) -> bool:
+    return is_undo(name) or not LOOKING.isdisjoint(_words(name))

@@ -7,7 +7,7 @@ import sys
 import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .steps import Scope, StepError
+from .steps import Call, Scope, StepError
 
 if TYPE_CHECKING:
     from .run import Run
@@ -22,6 +22,8 @@ class Dropped:
         self._run = run
         self._newest: dict[None, tuple[Any, str, Scope, int]] = {}
         """Threads take its one entry without a lock."""
+        self.children: dict[int, tuple[Call, int]] = {}
+        """Those that no `gather` has asked for, with the numbers of their spawns."""
 
     def watch(self, made: T, name: str, scope: Scope) -> T:
         """Take a coroutine or a hold."""
@@ -48,3 +50,16 @@ class Dropped:
             self._run.warn(text)
         else:
             self._run.abort(StepError(text))
+
+    def check_end(self) -> None:
+        """Also report what the function leaves unfinished. Without an outcome in between, it has not lost a race."""
+        self.check()
+        run, root = self._run, self._run.replay.root
+        if step := next(
+            (one for one in root.calls.copy() if one.work and one.seen == root.seen and one.key.name[0] != "("), None
+        ):
+            run.warn(f"the function has returned without waiting for `{step.key.name:.60}`; await it")
+        for call, number in [*self.children.values()][-1:]:
+            what = f"`{call.key.name:.60}`, which is cancelled if it is unfinished"
+            text = f"the function has returned without gathering {what}"
+            run.warn(text) if number == root.seen else run._note(text)

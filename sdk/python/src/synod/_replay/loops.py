@@ -9,23 +9,40 @@ import functools
 import inspect
 import re
 import sys
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
 from .._client.repeats import steps_from
 from .._errors import FatalError, SynodError
 from .._values.providers import chain
-from . import doubts, nodes, reruns
+from . import doubts, nodes, repeats, reruns
 from .records import IN_DOUBT, UNCLEAR, is_marked, is_unclear
 from .run import Run
-from .steps import LOST_ANSWER, Call, Fields, Made, Miss, Scope, checksum, data_of
+from .steps import LOST_ANSWER, Call, Fields, Key, Made, Miss, Scope, checksum, data_of
 
 COUNTER = re.compile(r"(\w+_)?(attempts?|retry|retries|try|tries|timeout)(_\w+)?")
 """The names of values that differ between the tries of one call."""
-TOOL = re.compile(r".* tool (\S+) [0-9a-f]{16}")
+SAY_NOTHING = {401, 403, 409, 429}
+"""The statuses that leave the doubt about an earlier try."""
+UNDONE = "undone"
+"""Marks the failure of a step inside of which a compensation has ended well."""
+MISSES_MAX = 1_000
+"""How many are kept for one name, because each call is compared with all of them."""
 FAILED = "has failed", "retry it only with `retries`, and raise `FatalError` for a refusal"
 RETURNED = "has returned an error", "let it raise instead, and give it `retries`"
 RACED = "has lost a race", "give it a `timeout` and `retries` instead"
+
+
+def _captured(function: Any) -> dict[str, Any]:
+    values = {"self": getattr(function, "__self__", None), **(getattr(function, "__kwdefaults__", None) or {})}
+    if inspect.iscode(code := getattr(function, "__code__", None)):
+        names, defaults = code.co_varnames[: code.co_argcount], function.__defaults__ or ()
+        values.update(zip(names[::-1], defaults[::-1], strict=False))
+        for name, cell in zip(code.co_freevars, function.__closure__ or (), strict=False):
+            with suppress(ValueError):
+                values[name] = cell.cell_contents
+    return values
 
 
 def _made(call: Call, function: Any, digest: str | None) -> Made:
@@ -33,25 +50,24 @@ def _made(call: Call, function: Any, digest: str | None) -> Made:
     plain = function
     while isinstance(plain, functools.partial):
         plain = plain.func
-    code = getattr(plain, "__code__", plain)
-    values = {"self": getattr(plain, "__self__", None), **(getattr(plain, "__kwdefaults__", None) or {})}
-    if inspect.iscode(code):
-        values.update(zip(code.co_varnames[: code.co_argcount][::-1], (plain.__defaults__ or ())[::-1], strict=False))
-        for name, cell in zip(code.co_freevars, plain.__closure__ or (), strict=False):
-            with suppress(ValueError):
-                values[name] = cell.cell_contents
-    return Made(call, function, code, values, digest)
+    return Made(call, function, getattr(plain, "__code__", plain), _captured(plain), digest)
 
 
-def _is_equal(one: Any, other: Any) -> bool:
+def _is_equal(one: Any, other: Any, depth: int) -> bool:
+    """Each round of a loop may build its payload and its helpers again."""
+    if one is other or type(one) is not type(other):
+        return one is other
+    if inspect.isfunction(one) or inspect.ismethod(one):
+        is_same = getattr(one, "__code__", one) is getattr(other, "__code__", other)
+        return is_same and depth > 0 and _agree(_captured(one), _captured(other), depth - 1)
     is_data = isinstance(one, (str, int, float, dict, list, tuple)) or data_of(one) is not None
-    return one is other or (is_data and type(one) is type(other) and checksum(one) == checksum(other))
+    return is_data and checksum(one) == checksum(other)
 
 
-def _agree(one: Made, other: Made) -> bool:
+def _agree(one: dict[str, Any], other: dict[str, Any], depth: int = 2) -> bool:
     """Whether the variables that two functions have both captured have the same values."""
-    names = (name for name in one.values.keys() & other.values.keys() if not COUNTER.fullmatch(name))
-    return all(_is_equal(one.values[name], other.values[name]) for name in names)
+    names = (name for name in one.keys() & other.keys() if not COUNTER.fullmatch(name))
+    return all(_is_equal(one[name], other[name], depth) for name in names)
 
 
 def _without_counters(function: Any) -> int | None:
@@ -64,7 +80,7 @@ def _without_counters(function: Any) -> int | None:
 
 
 def _is_same(one: Made, other: Made) -> bool:
-    if one.code is not other.code or one.digest != other.digest or not _agree(one, other):
+    if one.code is not other.code or one.digest != other.digest or not _agree(one.values, other.values):
         return False
     if one.call.input == other.call.input:
         return True
@@ -81,27 +97,34 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
         return False
     if any(map(is_marked, run.causes(error))):
         return True
-    if not scope.has_read_key or any(map(reruns.is_declined, errors := _errors(error))):
+    errors, last_try = _errors(error), scope.call and scope.call.last_try
+    statuses = set(map(reruns.status_of, errors))
+    if last_try and is_marked({**last_try, "state": "failed"}) and statuses & SAY_NOTHING:
+        return True
+    if not scope.has_read_key or 429 in statuses or any(map(reruns.is_declined, errors)):
         return False
     return any(reruns.is_of_network(one) or doubts.LOST.search(f"{one!r:.1000}") for one in errors)
 
 
 def _is_refused(error: BaseException) -> bool:
-    refusals = (reruns.is_declined(one) or doubts.is_refusal(f"{one!r:.1000}") for one in _errors(error))
-    return isinstance(error, FatalError) or any(refusals)
+    def refuses(one: BaseException) -> bool:
+        return reruns.is_declined(one) or reruns.status_of(one) == 429 or doubts.is_refusal(f"{one!r:.1000}")
+
+    return isinstance(error, FatalError) or any(map(refuses, _errors(error)))
 
 
 def marks(run: Run, scope: Scope, error: BaseException) -> Fields:
     """Return what the record of a failure says about its effect."""
+    marked: Fields = {UNDONE: True} if scope.has_undone else {}
     if is_in_doubt(run, scope, error):
-        mark = IN_DOUBT
+        marked[IN_DOUBT] = True
     elif (scope.has_read_key or any(map(is_unclear, run.causes(error)))) and not _is_refused(error):
-        mark = UNCLEAR
+        marked[UNCLEAR] = True
     else:
-        return {}
-    if not (call := scope.call) or not call.visit:
-        return {mark: True}
-    return {mark: True, "call": _subject(call), "round": call.visit.round}
+        return marked
+    if not (call := scope.call) or not call.visit or scope.has_undone:
+        return marked
+    return {**marked, "call": repeats.subject(call), "round": call.visit.round}
 
 
 def ends_attempt(run: Run, error: BaseException) -> bool:
@@ -115,54 +138,74 @@ def ends_attempt(run: Run, error: BaseException) -> bool:
     return run.is_strict and is_open
 
 
-def note_failure(call: Call, function: Any, digest: str | None, record: Fields) -> None:
-    """Take the failure that a step of the program has got."""
-    if is_unclear(record):
-        miss = call.scope.misses[call.key.name] = Miss(_made(call, function, digest), FAILED, record)
+def _add(miss: Miss) -> None:
+    call = miss.made.call
+    (own := call.scope.misses.setdefault(call.key.name, [])).append(miss)
+    del own[:-MISSES_MAX]
+
+
+def _keep(scope: Scope, stays: Callable[[str, Miss], bool]) -> None:
+    """Forget the other misses, except for cancels."""
+    left = {
+        name: [one for one in own if one.is_cancel or stays(name, one)] for name, own in scope.misses.copy().items()
+    }
+    scope.misses = {name: own for name, own in left.items() if own}
+
+
+def note_failure(call: Call, function: Any, digest: str | None, record: Fields, error: BaseException) -> None:
+    """Take the failure that a step of the program has got. Without a key, it may still begin a round again."""
+    if record.get("last"):
+        call.scope.final_failure = record["order"]
+    if not is_marked(record, UNDONE) and (is_unclear(record) or not (call.visit or _is_refused(error))):
+        _add(miss := Miss(_made(call, function, digest), FAILED, record))
         call.scope.newest_miss = miss if is_marked(record) else None
 
 
 def note_result(call: Call, function: Any, digest: str | None, result: Any) -> None:
     scope, name = call.scope, call.key.name
-    if scope.misses and doubts.is_undo(name):
-        left = scope.misses.copy().items()
-        scope.misses = {other: one for other, one in left if one.is_cancel or not doubts.undoes(name, other)}
+    if scope.misses and doubts.may_settle(name):
+        scope.has_undone |= doubts.is_undo(name)
+        _keep(scope, lambda missed, _: not doubts.settles(name, missed))
     if doubts.is_amount(result):
         scope.counting.add(name)
     elif name not in scope.counting and doubts.shows_doubt(result):
-        scope.misses[name] = Miss(_made(call, function, digest), RETURNED)
+        _add(Miss(_made(call, function, digest), RETURNED))
 
 
-def note_withdrawal(call: Call, function: Any, digest: str | None) -> None:
+def note_withdrawal(run: Run, call: Call, function: Any, digest: str | None) -> None:
     """Take a step that the program has given up, for example after a timeout of asyncio."""
+    if call.inner and call.inner.has_read_key and not call.visit and not run.is_over:
+        run._note(LOST_ANSWER.format(call.key.name))
     if not call.visit:
-        call.scope.misses[call.key.name] = Miss(_made(call, function, digest), RACED)
+        _add(Miss(_made(call, function, digest), RACED))
 
 
 def note_cancel(call: Call, function: Any, digest: str | None) -> None:
-    call.scope.misses[call.key.name] = Miss(_made(call, function, digest), None)
+    _add(Miss(_made(call, function, digest), None))
 
 
 def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
     """Look whether a step repeats one that has missed its result, or begins the round of that step again."""
     scope, made = call.scope, _made(call, function, digest)
-    miss, newest, scope.newest_miss = scope.misses.pop(call.key.name, None), scope.newest_miss, None
+    own, newest, scope.newest_miss = scope.misses.get(call.key.name, []), scope.newest_miss, None
+    if miss := next((one for one in reversed(own) if _is_same(one.made, made)), None):
+        scope.misses[call.key.name] = [one for one in own if one is not miss]
     if call.visit:  # In a graph, the rules for its retries decide what a handler in between has undone.
-        scope.misses = {other: one for other, one in scope.misses.copy().items() if one.is_cancel}
+        _keep(scope, lambda *_: False)
     if call.key in run.records.by_key:
         return
     if not miss:
         _check_round(run, made, newest)
     elif miss.is_cancel:
-        if not _is_in_handler(call) and _is_same(miss.made, made):
+        if not _is_in_handler(call):
             call.seen, call.is_shielded = miss.made.call.seen, False
             run._note(
                 f"`{call.key.name:.60}` is called again after its cancel, and gets it again; let `TaskCancelled` pass"
             )
-    elif not miss.failure:
-        call.at_key = lambda: _stop(run, call, miss) if _is_same(miss.made, made) else None
-    elif _is_same(miss.made, made):
+    elif miss.failure and is_unclear(miss.failure):
         _stop(run, call, miss)
+    else:
+        call.at_key = lambda: _stop(run, call, miss)
 
 
 def _check_round(run: Run, made: Made, newest: Miss | None) -> None:
@@ -170,12 +213,20 @@ def _check_round(run: Run, made: Made, newest: Miss | None) -> None:
     previous = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1))
     if not previous or previous.get("input") != call.input or _is_in_handler(call) or doubts.is_undo(call.key.name):
         return
-    if newest and newest.failure and not newest.failure.get("last") and _agree(newest.made, made):
+
+    def is_of_round(miss: Miss) -> bool:
+        return (
+            miss.made.call.key.name != call.key.name
+            and miss.how in (FAILED, RETURNED)
+            and _agree(miss.made.values, made.values)
+        )
+
+    if newest and newest.failure and not newest.failure.get("last") and is_of_round(newest):
         return _stop(run, call, newest)
 
     def at_key() -> None:
-        later = (one for one in reversed(misses.copy().values()) if one.made.call.seen >= previous.get("order", 0))
-        if miss := next((one for one in later if one.how in (FAILED, RETURNED) and _agree(one.made, made)), None):
+        later = (one for own in misses.copy().values() for one in own if one.made.call.seen >= previous.get("order", 0))
+        if miss := next(filter(is_of_round, later), None):
             _stop(run, call, miss)
 
     call.at_key = at_key
@@ -185,15 +236,10 @@ def _is_in_handler(call: Call) -> bool:
     return bool(call.must_end or sys.exc_info()[1] or nodes.handled_error())
 
 
-def _text(name: str, missed: str, how: tuple[str, str]) -> str:
-    again = f"`{name:.60}` is called again after `{missed:.60}` {how[0]}, with a new idempotency key"
-    return f"{again}; {how[1]}; if it is a new call, give it a name of its own"
-
-
 def _stop(run: Run, call: Call, miss: Miss) -> None:
     """End a strict attempt with the failure, so that the next one repeats that step under its own key."""
     assert miss.how
-    text = _text(call.key.name, miss.made.call.key.name, miss.how)
+    text = repeats.text(call.key.name, miss.made.call.key.name, miss.how)
     if miss.failure and run.is_strict:
         error = SynodError(text)
         run.raised[id(error)] = error, miss.failure
@@ -205,30 +251,39 @@ def _stop(run: Run, call: Call, miss: Miss) -> None:
 
 def check_key(run: Run, scope: Scope) -> None:
     """Look at a step that reads its key, and at those around it."""
-    for call in filter(None, (step.call for step in steps_from(scope))):
-        if call.at_key:
-            call.at_key()
-        if call.visit and run.records.unclear:
-            _check_earlier_nodes(run, call)
+    for step in steps_from(scope):
+        step.has_key_inside = True
+        if step.call and step.call.at_key:
+            step.call.at_key()
+        if step.call and (step.call.visit or step.call.tool):
+            repeats.check(run, step.call)
 
 
-def _subject(call: Call) -> int | None:
-    """Return what two calls in different nodes have in common if one repeats the other."""
-    return checksum([call.tool.name, call.tool.arguments()] if call.tool else [call.key.name, call.input])
+def check_restart(run: Run) -> None:
+    misses = (one for own in run.replay.root.misses.copy().values() for one in own)
+    if miss := next((one for one in misses if one.failure and is_unclear(one.failure)), None):
+        name = miss.made.call.key.name
+        run.warn(
+            f"a restart would repeat `{name:.60}` after its failure, with a new idempotency key; give it `retries`"
+        )
 
 
-def _plain_name(record: Fields) -> str:
-    return tool[1] if (tool := TOOL.fullmatch(record["name"])) else record["name"]
+async def check_spawn(run: Run, call: Call) -> None:
+    """Look whether a child takes the place of one that has died of a lost answer."""
+    dead = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1), {})
+    if dead.get("state") != "dead" or dead.get("input", call.input) != call.input or call.key in run.records.by_key:
+        return
+    steps = (await run.blocking(lambda: run.read(task=dead["child"])))[0]
+    done = [one["name"] for one in steps if one["state"] == "done"]
+    if any(is_marked(one) and not any(doubts.settles(name, one["name"]) for name in done) for one in steps):
+        advice = f"continue the old one with `synod queue retry {dead['child']}`"
+        run.warn(repeats.text(call.key.name, call.key.name, ("has died of a lost answer", advice)))
+        run.check()
 
 
-def _check_earlier_nodes(run: Run, call: Call) -> None:
-    """A resumed graph skips the node that has handled a failure, so only the records show it."""
-    records, subject = run.records, _subject(call)
-    for key, failure in records.unclear.copy().items():
-        about, name = failure["result"], _plain_name(failure)
-        if key.inside != call.key.inside or about.get("call", "") != subject or not call.visit.follows(about["round"]):
-            continue
-        later = (one for one in records.by_key.copy().values() if one.get("order", 0) > failure["order"])
-        if not any(one["state"] == "done" and doubts.undoes(_plain_name(one), name) for one in later):
-            run.warn(_text(name, name, (FAILED[0], "retry it only with a `RetryPolicy` or `retries`")))
-            run.check()
+def undoing(run: Run, call: Call) -> Key | None:
+    """Return the record to make if a compensation fails. Without `strict`, the node takes it for one without effect."""
+    failure = call.scope.final_failure
+    if run.is_strict or not failure or not (call.must_end or doubts.is_undo(call.key.name)):
+        return None
+    return Key(call.key.inside, "step", "(undoing)", failure)

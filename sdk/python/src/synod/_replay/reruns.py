@@ -26,6 +26,7 @@ from .run import Run
 from .steps import BETWEEN_TRIES, Call, ChildFailedError, Fields, Key, Scope, Stage, StepError
 from .timeouts import is_saga, linger
 
+STATUSES = ("status_code", "status", "http_status")
 TIMEOUT = "NodeTimeoutError"
 NETWORK = {"OSError", "TimeoutError", "HTTPError", "ClientError", TIMEOUT}
 """The base classes of the errors of sockets, `requests`, `httpx` and `aiohttp`."""
@@ -164,14 +165,15 @@ def is_of_network(error: BaseException) -> bool:
     return bool(kinds & NETWORK or providers.verdict(error))
 
 
+def status_of(error: BaseException) -> int:
+    """Return the status with which a service has answered, or 0."""
+    places = [(getattr(error, "response", None), "status_code"), *((error, name) for name in STATUSES)]
+    return next((one for owner, name in places if isinstance(one := getattr(owner, name, None), int)), 0)
+
+
 def is_declined(error: BaseException) -> bool:
     """Whether a service has answered with a status that leaves no doubt, such as 402."""
-    places = [
-        (getattr(error, "response", None), "status_code"),
-        *((error, name) for name in ("status_code", "status", "http_status")),
-    ]
-    status = next((one for owner, name in places if isinstance(one := getattr(owner, name, None), int)), 0)
-    return 400 <= status < 500 and status not in (408, 409, 429)
+    return 400 <= (status := status_of(error)) < 500 and status not in (408, 409, 429)
 
 
 def is_in_doubt(run: Run, error: BaseException, *, of_handler: bool = False) -> bool:

@@ -7,6 +7,7 @@ A task makes its run when it has records or makes its first call, so plain tasks
 from __future__ import annotations
 
 import functools
+import re
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -44,6 +45,8 @@ T = TypeVar("T")
 PAGE = 1_000
 """Steps in one request, and the most causes of a failure."""
 WARNINGS_MAX = 5
+HARMLESS = re.compile(f"^{re.escape(cleanups.WARNING)}|` stays, because|lost only its answer|new idempotency key")
+"""Finds the warnings after which a run must still follow its records."""
 BAD_REPLY = "(bad reply)"
 REPLIES_MAX = 3
 """Steps with this name count the replies that a framework could not use. After this many, the task is dead."""
@@ -90,7 +93,7 @@ class Run:
         self.changed = threading.Condition()
         """Guards the machine against threads."""
         self._earlier_warnings: list[str] = about.get("warnings", [])
-        self.is_checked = self.is_strict or all(one.startswith(cleanups.WARNING) for one in self._earlier_warnings)
+        self.is_checked = self.is_strict or all(map(HARMLESS.search, self._earlier_warnings))
         """Whether a departure from the records is still reported."""
         self.has_branches = False
         self.raised: dict[int, tuple[BaseException, Fields]] = {}
@@ -555,7 +558,7 @@ class Run:
             if 0 < (self.bad_reply(error) or 0) <= self.acted_on and (self.is_strict or self.task._has_tries(error)):
                 self.note_handled_reply()
         elif not self.is_over:
-            self.dropped.check()
+            self.dropped.check_end()
             questions.check_last(self)
             if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)

@@ -142,8 +142,14 @@ class Scope:
     has_answers: bool = False
     """Whether the meter records answers of models in it."""
     has_read_key: bool = False
-    misses: dict[str, Miss] = field(default_factory=dict)
-    """By the names of their steps."""
+    has_key_inside: bool = False
+    """Whether it, or a step inside of it, has read its key."""
+    has_undone: bool = False
+    """Whether a compensation in it has ended well."""
+    final_failure: int = 0
+    """The number of the newest failure of one of its steps with `retries`."""
+    misses: dict[str, list[Miss]] = field(default_factory=dict)
+    """By the names of their steps, the oldest first."""
     newest_miss: Miss | None = None
     """The failure among them that no step has followed yet."""
     counting: set[str] = field(default_factory=set)

@@ -205,6 +205,8 @@ class Attempts:
                     await asyncio.sleep(pause)
                 if not self._repeats():
                     break
+            if isinstance(held, Task) and not ((run := held.__dict__.get("_run")) and run.has_branches):
+                await asyncio.sleep(0)  # What it has given to `create_task` makes its first call, and is reported.
         except BaseException as raised:
             error = raised
         held._coroutine = None

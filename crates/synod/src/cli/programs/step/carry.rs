@@ -59,6 +59,7 @@ impl Step<'_> {
             self.check_input(Some(&recorded), input).await?;
             return self.replay(recorded, kind).await;
         }
+        super::loops::check_key(&matches.words("cmd"))?;
         self.check_keys().await?;
         let usage: Option<Value> = matches
             .word("usage")
@@ -135,6 +136,9 @@ impl Step<'_> {
                 "seen": parallel.map(|it| it.order - 1).min(), "digest": read.map(|count| format!("{READS}{count}")),
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),
             });
+            if status != 0 && !goes_on {
+                self.note_failed_undo().await?;
+            }
             let order = self.record(record, &printed, status).await?;
             if !goes_on {
                 self.note_failure(kind, order.filter(|_| status != 0), status, false)?;

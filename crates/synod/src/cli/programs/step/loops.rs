@@ -3,13 +3,13 @@
 //! Nothing shows whether a program has read its key. So each command that is repeated after its failure counts,
 //! unless its name says that it polls, as in `until synod step probe -- …`, and it does not name the variable.
 
-use super::{Step, is_strict};
+use super::{Failed, Kind, Step, is_strict};
 use crate::cli::common::exit::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fs;
 use synod_client::doubts;
-use synod_client::verbs::queue::full::StepsStep;
+use synod_client::verbs::queue::full::{self as queue, StepsStep};
 
 const VARIABLE: &str = "SYNOD_STEP_KEY";
 /// One line for each [`Called`].
@@ -22,6 +22,8 @@ const POLLS: [&str; 7] = ["poll", "probe", "check", "wait", "ready", "status", "
 #[derive(Serialize, Deserialize)]
 struct Called {
     name: String,
+    occurrence: u64,
+    input: u64,
     has_key: bool,
     /// How many failures came before it.
     failures: usize,
@@ -32,64 +34,96 @@ fn names_key(word: &str) -> bool {
     word.contains(VARIABLE) || is_script && fs::read_to_string(word).is_ok_and(|text| text.contains(VARIABLE))
 }
 
+fn polls(name: &str) -> bool {
+    doubts::words(name).iter().any(|word| POLLS.contains(&&**word))
+}
+
+/// Refuses a command in which the calling shell has replaced the variable, before the step has set it.
+pub fn check_key(cmd: &[String]) -> Result<(), Failure> {
+    let is_empty = |word: &&String| {
+        let word = word.trim_end().to_lowercase().replace('_', "-");
+        word.ends_with("idempotency-key:") || word.ends_with("idempotency-key=")
+    };
+    cmd.iter().find(is_empty).map_or(Ok(()), |word| {
+        Err(Failure::usage(format!(
+            "`{word:.60}` has no key, because only CMD gets {VARIABLE}; use it in a script, or in single quotes after `sh -c`"
+        )))
+    })
+}
+
 fn output(step: &StepsStep) -> Value {
     let text = step.result.value.as_str().unwrap_or_default();
     serde_json::from_str(text).unwrap_or_else(|_| text.into())
 }
 
+/// A step in doubt, with the number of its failure unless it has printed an error.
+type Open<'a> = (&'a str, Option<u64>);
+
+/// The oldest step in doubt that no compensation has undone. The last of `calls` has not run yet.
+fn still_open<'a>(own: Option<Open<'a>>, calls: &'a [Called], failures: &[Failed]) -> Option<Open<'a>> {
+    let mut open = Vec::from_iter(own);
+    for (call, next) in calls.iter().zip(calls.iter().skip(1)) {
+        if next.failures <= call.failures {
+            open.retain(|(missed, _)| !doubts::settles(&call.name, missed));
+        } else if call.has_key || !polls(&call.name) {
+            open.push((&call.name, failures.get(call.failures).map(|it| it.order)));
+        }
+    }
+    open.first().copied()
+}
+
 impl Step<'_> {
+    /// Without `--strict`, the node would take a compensation that fails for one without effect, and repeat the failure before it.
+    pub(super) async fn note_failed_undo(&self) -> Result<(), Failure> {
+        let failure = self.scope.failures().into_iter().rfind(|it| it.kind == Kind::Final).map(|it| it.order);
+        if failure.is_some() && !is_strict() && doubts::is_undo(self.name) {
+            let Step { task, fence, .. } = *self;
+            let (name, inside) = (doubts::UNDOING.into(), self.inside.clone());
+            self.space
+                .send(&queue::Step {
+                    task,
+                    fence,
+                    name,
+                    inside,
+                    occurrence: failure,
+                    seen: failure,
+                    ..Default::default()
+                })
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Notes this step. A new one is reported if it repeats a command in doubt, or begins the round of one again.
     pub(super) async fn check_loop(&self, cmd: &[String], input: u64, is_new: bool) -> Result<(), Failure> {
         let (failures, has_key) = (self.scope.failures(), cmd.iter().any(|word| names_key(word)));
-        let own = Called { name: self.name.into(), has_key, failures: failures.len() };
+        let Step { name, occurrence, .. } = *self;
+        let own = Called { name: name.into(), occurrence, input, has_key, failures: failures.len() };
         self.scope.append(CALLS, &format!("{}\n", serde_json::json!(own)))?;
-        let polls = doubts::words(self.name).iter().any(|word| POLLS.contains(&&**word));
-        if !is_new || self.occurrence < 2 || !has_key && (polls || failures.is_empty()) {
+        if !is_new || occurrence < 2 || !has_key && (polls(name) || failures.is_empty()) {
             return Ok(());
         }
-        let previous = self.recorded_at(self.occurrence - 1).await?.pop();
-        let Some(previous) = previous.filter(|it| it.input == Some(input)) else { return Ok(()) };
+        let listed = self.scope.read(CALLS).unwrap_or_default();
+        let calls: Vec<Called> = listed.lines().flat_map(serde_json::from_str).collect();
+        let is_earlier = |it: &Called| it.name == name && it.input == input && it.occurrence < occurrence;
+        let Some(at) = calls.iter().rposition(is_earlier) else { return Ok(()) };
+        let Some(previous) = self.recorded_at(calls[at].occurrence).await?.pop() else { return Ok(()) };
         let is_failed = previous.state == "failed";
         let has_doubt = match is_failed {
             true => !doubts::is_refusal(previous.result["output"].as_str().unwrap_or_default()),
             false => has_key && doubts::shows_doubt(&output(&previous)),
         };
-        if !has_doubt && (!has_key || failures.is_empty()) {
-            return Ok(());
-        }
-        let own = has_doubt.then(|| (self.name.to_owned(), previous.order.filter(|_| is_failed)));
-        let Some((missed, cause)) = self.still_open(own, |at| failures.get(at).map(|it| it.order)) else {
-            return Ok(());
-        };
+        let own = has_doubt.then_some((name, previous.order.filter(|_| is_failed)));
+        let open = still_open(own, &calls[at + 1..], &failures).filter(|_| has_doubt || has_key);
+        let Some((missed, cause)) = open else { return Ok(()) };
         let (what, advice) = match cause {
             Some(_) => ("has failed", "retry it only with `--retries`"),
             None => ("has printed an error", "let it fail instead, and give it `--retries`"),
         };
         let poll = if has_key { "" } else { ", or one with `poll` if it has no effect" };
         let text = format!(
-            "`{:.60}` is called again after `{missed:.60}` {what}, with a new idempotency key; {advice}; if it is a new call, give it a name of its own{poll}",
-            self.name
+            "`{name:.60}` is called again after `{missed:.60}` {what}, with a new idempotency key; {advice}; if it is a new call, give it a name of its own{poll}"
         );
         if is_strict() { self.end_attempt(text, cause).await } else { self.warn(text).await }
-    }
-
-    /// The step in doubt since the last call with this name, with its failure, unless a compensation has followed.
-    fn still_open(
-        &self,
-        own: Option<(String, Option<u64>)>,
-        failure: impl Fn(usize) -> Option<u64>,
-    ) -> Option<(String, Option<u64>)> {
-        let calls: Vec<Called> = self.scope.read(CALLS)?.lines().flat_map(serde_json::from_str).collect();
-        let begin = calls.iter().enumerate().filter(|(_, it)| it.name == self.name).nth_back(1)?.0;
-        let mut open = Vec::from_iter(own);
-        for pair in calls[begin + 1..].windows(2) {
-            let (call, has_failed) = (&pair[0], pair[1].failures > pair[0].failures);
-            if !has_failed {
-                open.retain(|(missed, _)| !doubts::undoes(&call.name, missed));
-            } else if call.has_key {
-                open.push((call.name.clone(), failure(call.failures)));
-            }
-        }
-        open.into_iter().next()
     }
 }
