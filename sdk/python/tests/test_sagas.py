@@ -840,3 +840,32 @@ def test_work_that_the_function_does_not_wait_for_is_reported(client: Client, ca
         end = ended(client, task := client.queue.push("work").task)
     assert end.state == ("dead" if strict else "done")
     assert "the function has returned without" in " ".join(client.queue.why(task).because)
+
+
+@both
+def test_a_reminder_is_repeated_while_a_poll_says_no(client: Client, form: Form) -> None:
+    keys = set[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        while not await wait(task.step("delivered", lambda: len(keys) == 3)):
+            await wait(task.step("remind", lambda: keys.add(task.step_key)))
+
+    with working(client, form(handle), strict=True):
+        assert (ended(client, client.queue.push("work").task).state, len(keys)) == ("done", 3)
+
+
+@both
+def test_a_fallback_that_loses_its_answer_is_in_doubt_after_a_refusal(client: Client, form: Form) -> None:
+    async def handle(task: Any, wait: Any) -> None:
+        def decline() -> None:
+            raise HTTPError("", 402, "no funds", Message(), None)
+
+        try:
+            await wait(task.step("card", decline))
+        except HTTPError:
+            with suppress(OSError):
+                await wait(task.step("bank", lambda: task.step_key and fail()))
+
+    with working(client, form(handle)):
+        ended(client, task := client.queue.push("work").task)
+    assert "`bank` may have lost only its answer" in " ".join(client.queue.why(task).because)

@@ -200,3 +200,17 @@ test("the copy of an error keeps the parsed body of a response, unless that may 
   const kept = [402, 401].map((status) => described(Object.assign(new Error(), { response: new Reply(status) })).fields?.response);
   assert.deepEqual(kept, [{ status: 402, data }, { status: 401 }]);
 });
+
+for (const strict of [false, true])
+  test(`reminders and the mail of a handler are no retries, ${strict ? "with" : "without"} strict`, async (context) => {
+    const [{ synod }, keys] = [connect(), new Set()];
+    const handle = async (/** @type {import("synod").Task} */ task) => {
+      const mail = () => task.step("mail", ({ key }) => void keys.add(key));
+      while (!(await task.step("delivered", () => keys.size === 3))) await mail();
+      await task.step("archive", () => Promise.reject(new Error("reset"))).catch(async () => void (await mail()));
+    };
+    working(context, synod, handle, { strict });
+    const { task } = await synod.queue.push("work", null);
+    assert.deepEqual([(await ended(synod, task)).state, keys.size], ["done", 4]);
+    assert.doesNotMatch((await synod.queue.why(task)).because.join(), /idempotency key/);
+  });

@@ -27,6 +27,8 @@ pub enum Missed {
     Other(Failure),
     /// A result that reports such a failure.
     Result,
+    /// `false`, which is also the answer of a step that polls.
+    False,
     /// The function has dropped it.
     Race,
 }
@@ -69,7 +71,10 @@ impl Misses {
         self.by_name.remove(&call.key.name).or_else(|| {
             let (_, place) = previous.filter(|(other, _)| *other == site)?;
             let later = self.by_name.values().filter(|it| it.place > place && !it.is_cancel());
-            later.filter(|it| !matches!(it.how, Missed::Race)).max_by_key(|it| it.place).cloned()
+            later
+                .filter(|it| !matches!(it.how, Missed::Race | Missed::False))
+                .max_by_key(|it| it.place)
+                .cloned()
         })
     }
 }
@@ -101,7 +106,7 @@ impl Run {
             misses.counting.contains(name)
         });
         if !is_counting && doubts::shows_doubt(result) {
-            self.note_miss(call, Missed::Result);
+            self.note_miss(call, if result.is_boolean() { Missed::False } else { Missed::Result });
         }
     }
 
@@ -129,7 +134,9 @@ impl Run {
                 "retry it only with `retries`, and make a refusal `Failure::fatal`",
                 Some(failure.clone()),
             ),
-            Missed::Result => ("has returned an error", "let it fail instead, and give it `retries`", None),
+            Missed::Result | Missed::False => {
+                ("has returned an error", "let it fail instead, and give it `retries`", None)
+            }
             Missed::Race => ("has lost a race", "give it a `timeout` and `retries` instead", None),
         };
         let repeat = Repeat(format!("{again} {name} {what}, {NEW_KEY}; {advice}; {NAMES}"), failure);

@@ -64,13 +64,15 @@ export interface Miss {
   code: string;
   /** Whether it has read its key, and its failure may have had its effect. */
   isUnclear?: boolean;
+  /** Whether it has returned `false`, which is also the answer of a step that polls. */
+  isFalse?: boolean;
 }
 
 /** What tells the next round of a loop from a handler that calls the same step. */
 export interface Made {
   seen: number;
-  /** The lines of the program that have called it. Only a strict task has them. */
-  site: string | undefined;
+  /** Has the stack of its call. */
+  site: Error;
 }
 
 /** Code whose calls are counted together: the handler, or one try of a step. */

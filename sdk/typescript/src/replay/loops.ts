@@ -4,7 +4,7 @@
 // A closure does not show its arguments, so the next item of a batch looks the same. Both are right
 // if the attempt ends with the failure: the next one repeats the failed step under its own key.
 
-import { FatalError, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
+import { FatalError, Refusal, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { chain, verdict } from "../values/providers.js";
 import type { Call, Miss, Scope } from "./call.js";
 import { isAmount, isRefusal, isUndo, maySettle, settles, showsDoubt } from "./doubts.js";
@@ -21,6 +21,8 @@ const STATUS = /(?:http|status|code|error|answered|returned|responded|says)\W{1,
 const RETRYING = /(at (async )?[\w.$]*|node_modules[\\/][\w-]*)(retry|retries|backoff|cockatiel)/i;
 const FRAMES_MAX = 30;
 const SITE_FRAMES = 3;
+/** For so many names a scope keeps the stack of the newest call. */
+const MADE_MAX = 1_000;
 /** What has happened to a step, and the advice for that. */
 const FAILED = ["has failed", "retry it only with `retries`, and throw `FatalError` for a refusal"];
 const RETURNED = ["has returned an error", "let it throw instead, and give it `retries`"];
@@ -78,31 +80,31 @@ export function endsAttempt({ terms, checks }: Run, error: unknown): boolean {
   return Boolean(terms.strict) && checks.causes(error).some(isOpen);
 }
 
-/** The frames of the code that has called a step, without those of the SDK and of Node. */
-function frames(): string[] {
+/** Takes the stack. Its text is made only when it is read. */
+function here(): Error {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = FRAMES_MAX;
-  const { stack = "" } = new Error();
+  const site = new Error();
   Error.stackTraceLimit = limit;
-  return stack.split("\n").filter((line) => /:\d+\)?$/.test(line) && !/[ (]node:/.test(line) && !isOwn(line));
+  return site;
 }
 
-/** In a bundle, the SDK is in the file of the program. */
-const FOLDER = /[^ (]+(?=replay[\\/]loops\.[jt]s:)/.exec(new Error().stack ?? "")?.[0];
-const isOwn = (frame: string): boolean => FOLDER !== undefined && frame.includes(FOLDER);
+/** That of the SDK. A bundle has none. */
+const FOLDER = /[^ (]+(?=replay[\\/]loops\.[jt]s:)/.exec(here().stack ?? "")?.[0] ?? "\0";
+
+/** The frames of the program, without those of the SDK and of Node. */
+const framesOf = ({ stack = "" }: Error): string[] =>
+  stack.split("\n").filter((line) => /:\d+\)?$/.test(line) && !/[ (]node:/.test(line) && !line.includes(FOLDER));
 
 /** Tells a retry from a handler or a batch that uses the same helper, as far as that is possible. */
-const isRetrying = (): boolean => frames().some((frame) => RETRYING.test(frame));
+const isRetrying = (site: Error): boolean => framesOf(site).some((frame) => RETRYING.test(frame));
 
-/** Only the first round of a loop has all callers on its stack, so the nearest ones count. */
-const siteOf = (): string =>
-  frames()
-    .map((frame) => /[^ (]+(?=:\d+\)?$)/.exec(frame)?.[0])
-    .slice(0, SITE_FRAMES)
-    .join();
-
-const isSameSite = (one = "", other = ""): boolean =>
-  `${one},`.startsWith(`${other},`) || `${other},`.startsWith(`${one},`);
+/** Only the first round of a loop has all callers on its stack, so the nearest lines count. */
+function isSameSite(one: Error, other: Error): boolean {
+  const lines = (site: Error) => framesOf(site).map((frame) => /[^ (]+(?=:\d+\)?$)/.exec(frame)?.[0]);
+  const others = lines(other);
+  return lines(one).every((line, at) => at >= Math.min(SITE_FRAMES, others.length) || line === others[at]);
+}
 
 /** A call with another digest is a new one. */
 const labelOf = ({ name }: Call, { digest }: StepOptions): string => JSON.stringify([name, digest]);
@@ -141,7 +143,7 @@ export function noteResult(call: Call, terms: StepOptions, result: unknown): voi
     if (!(error instanceof TaskCancelled) && settles(name, missed.name)) scope.misses.delete(label);
   if (isAmount(result)) scope.counting.add(name);
   else if (!scope.counting.has(name) && showsDoubt(result))
-    scope.misses.set(labelOf(call, terms), { call, error: undefined, code: "" });
+    scope.misses.set(labelOf(call, terms), { call, error: undefined, code: "", isFalse: result === false });
 }
 
 /** Looks whether a step repeats one that has missed its result, or begins the round of that step again. */
@@ -149,15 +151,16 @@ export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOption
   const { misses, made, newestMiss } = call.scope;
   const label = labelOf(call, terms);
   const [own, previous] = [misses.get(label), made.get(label)];
-  const site = run.terms.strict ? siteOf() : undefined;
-  made.set(label, { seen: call.seen, site });
+  const site = here();
+  made.delete(label);
+  if (made.set(label, { seen: call.seen, site }).size > MADE_MAX) made.delete(made.keys().next().value!);
   misses.delete(label);
   call.scope.newestMiss = undefined;
-  if (run.replay.records.byId.has(call.id) || !previous) return;
+  if (run.replay.records.byId.has(call.id)) return;
   if (own?.error instanceof TaskCancelled) {
     const again = `${shown(call)} is called again after its cancel`;
     if (call.mustEnd || own.code !== String(body)) return;
-    if (!isRetrying())
+    if (!isRetrying(site))
       return run.checks.note(
         `${again}, and counts as a compensation; let a loop pass \`TaskCancelled\` on, and make a compensation \`shielded\``,
       );
@@ -165,11 +168,13 @@ export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOption
     run.checks.note(`${again}, and gets it again; let \`TaskCancelled\` pass, and make a compensation \`shielded\``);
   } else if (own?.isUnclear) stop(run, call, own);
   else if (own) stopAtKey(run, call, () => own);
-  else if (call.mustEnd || isUndo(call.name)) return;
-  else if (newestMiss && isRetrying()) stop(run, call, newestMiss);
-  else if (misses.size && (isSameSite(site, previous.site) || isRetrying()))
+  else if (!previous || call.mustEnd || isUndo(call.name)) return;
+  else if (newestMiss && isRetrying(site)) stop(run, call, newestMiss);
+  else if (misses.size && (isSameSite(site, previous.site) || isRetrying(site)))
     stopAtKey(run, call, () =>
-      [...misses.values()].findLast((one) => one.call.seen > previous.seen && (hasFailed(one) || !one.error)),
+      [...misses.values()].findLast(
+        (one) => one.call.seen > previous.seen && (hasFailed(one) || !(one.error || one.isFalse)),
+      ),
     );
 }
 
@@ -212,7 +217,12 @@ export const leftInDoubt = (scope: Scope): Call | undefined =>
 
 /** Looks whether a child takes the place of one that has died of a lost answer. */
 export async function checkSpawn(run: Run, call: Call, dead: Shown): Promise<void> {
-  const { steps = [] } = await run.task.holder.queue.steps(dead.child!, { all: true, limit: 1_000 });
+  const listed = run.task.holder.queue.steps(dead.child!, { all: true, limit: 1_000 });
+  // The child may be deleted, or its queue may not be for this token.
+  const steps = await listed.then(
+    (page) => page.steps ?? [],
+    (error: Error) => (error instanceof Refusal ? [] : Promise.reject(error)),
+  );
   const isSettled = ({ name }: { name: string }) =>
     steps.some((one) => one.state === "done" && settles(one.name, name));
   if (steps.some((one) => one.state === "failed" && isMarked(one) && !isSettled(one)))

@@ -235,3 +235,24 @@ fn a_key_that_the_calling_shell_has_replaced_is_an_error() {
     assert_eq!(house.lines("paid"), ["refused"]);
     assert!(house.lines("said").concat().contains("has no key"));
 }
+
+#[test]
+fn a_reminder_is_repeated_while_a_poll_says_no() {
+    let (house, keys) = (&House::open(), &Mutex::new(HashSet::new()));
+    let (space, task) = (house.space().agent("heron"), push(house));
+    let remind = |step: synod_client::RunningStep| async move {
+        let key = step.key().await?;
+        Ok(keys.lock().unwrap().insert(key))
+    };
+    let function = |run: Run| async move {
+        while !run.step("delivered", |_| async { Ok(keys.lock().unwrap().len() == 3) }).await? {
+            run.step("remind", remind).await?;
+        }
+        Ok(())
+    };
+    block(async {
+        let claimed = space.queue().claim("q", Claim::default()).await.unwrap().pop().unwrap();
+        space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
+    });
+    assert_eq!(end_of(house, &task), ("done".into(), false));
+}

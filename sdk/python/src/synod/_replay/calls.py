@@ -191,7 +191,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if is_own and isinstance(failure, TaskCancelled):
             loops.note_cancel(call, function, options.digest)
         elif is_own:
-            loops.note_failure(call, function, options.digest, record, failure)
+            loops.note_failure(run, call, function, options.digest, record, failure)
         raise failure
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")

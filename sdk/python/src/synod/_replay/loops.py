@@ -14,7 +14,7 @@ from contextlib import suppress
 from typing import Any
 
 from .._client.repeats import steps_from
-from .._errors import FatalError, SynodError
+from .._errors import FatalError, Refusal, SynodError
 from .._values.providers import chain
 from . import doubts, nodes, repeats, reruns
 from .records import IN_DOUBT, UNCLEAR, is_marked, is_unclear
@@ -31,6 +31,8 @@ MISSES_MAX = 1_000
 """How many are kept for one name, because each call is compared with all of them."""
 FAILED = "has failed", "retry it only with `retries`, and raise `FatalError` for a refusal"
 RETURNED = "has returned an error", "let it raise instead, and give it `retries`"
+FALSE = "has returned False", RETURNED[1]
+"""This begins no round again, because it is also the answer of a step that polls."""
 RACED = "has lost a race", "give it a `timeout` and `retries` instead"
 
 
@@ -87,8 +89,10 @@ def _is_same(one: Made, other: Made) -> bool:
     return (rest := _without_counters(one.function)) is not None and rest == _without_counters(other.function)
 
 
-def _errors(error: BaseException) -> list[BaseException]:
-    return [*chain(error), *(chain(error.__context__) if error.__context__ else ())]
+def _errors(run: Run, error: BaseException) -> list[BaseException]:
+    """The failure of an earlier step, in whose handler this one runs, says nothing about it."""
+    context = error.__context__
+    return [*chain(error), *(chain(context) if context and id(context) not in run.raised else ())]
 
 
 def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
@@ -97,7 +101,7 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
         return False
     if any(map(is_marked, run.causes(error))):
         return True
-    errors, last_try = _errors(error), scope.call and scope.call.last_try
+    errors, last_try = _errors(run, error), scope.call and scope.call.last_try
     statuses = set(map(reruns.status_of, errors))
     if last_try and is_marked({**last_try, "state": "failed"}) and statuses & SAY_NOTHING:
         return True
@@ -106,11 +110,11 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
     return any(reruns.is_of_network(one) or doubts.LOST.search(f"{one!r:.1000}") for one in errors)
 
 
-def _is_refused(error: BaseException) -> bool:
+def _is_refused(run: Run, error: BaseException) -> bool:
     def refuses(one: BaseException) -> bool:
         return reruns.is_declined(one) or reruns.status_of(one) == 429 or doubts.is_refusal(f"{one!r:.1000}")
 
-    return isinstance(error, FatalError) or any(map(refuses, _errors(error)))
+    return isinstance(error, FatalError) or any(map(refuses, _errors(run, error)))
 
 
 def marks(run: Run, scope: Scope, error: BaseException) -> Fields:
@@ -118,7 +122,7 @@ def marks(run: Run, scope: Scope, error: BaseException) -> Fields:
     marked: Fields = {UNDONE: True} if scope.has_undone else {}
     if is_in_doubt(run, scope, error):
         marked[IN_DOUBT] = True
-    elif (scope.has_read_key or any(map(is_unclear, run.causes(error)))) and not _is_refused(error):
+    elif (scope.has_read_key or any(map(is_unclear, run.causes(error)))) and not _is_refused(run, error):
         marked[UNCLEAR] = True
     else:
         return marked
@@ -152,11 +156,11 @@ def _keep(scope: Scope, stays: Callable[[str, Miss], bool]) -> None:
     scope.misses = {name: own for name, own in left.items() if own}
 
 
-def note_failure(call: Call, function: Any, digest: str | None, record: Fields, error: BaseException) -> None:
+def note_failure(run: Run, call: Call, function: Any, digest: str | None, record: Fields, error: BaseException) -> None:
     """Take the failure that a step of the program has got. Without a key, it may still begin a round again."""
     if record.get("last"):
         call.scope.final_failure = record["order"]
-    if not is_marked(record, UNDONE) and (is_unclear(record) or not (call.visit or _is_refused(error))):
+    if not is_marked(record, UNDONE) and (is_unclear(record) or not (call.visit or _is_refused(run, error))):
         _add(miss := Miss(_made(call, function, digest), FAILED, record))
         call.scope.newest_miss = miss if is_marked(record) else None
 
@@ -169,7 +173,7 @@ def note_result(call: Call, function: Any, digest: str | None, result: Any) -> N
     if doubts.is_amount(result):
         scope.counting.add(name)
     elif name not in scope.counting and doubts.shows_doubt(result):
-        _add(Miss(_made(call, function, digest), RETURNED))
+        _add(Miss(_made(call, function, digest), FALSE if result is False else RETURNED))
 
 
 def note_withdrawal(run: Run, call: Call, function: Any, digest: str | None) -> None:
@@ -273,7 +277,9 @@ async def check_spawn(run: Run, call: Call) -> None:
     dead = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1), {})
     if dead.get("state") != "dead" or dead.get("input", call.input) != call.input or call.key in run.records.by_key:
         return
-    steps = (await run.blocking(lambda: run.read(task=dead["child"])))[0]
+    steps: list[Fields] = []
+    with suppress(Refusal):  # The child is deleted, or its queue is not for this token.
+        steps = (await run.blocking(lambda: run.read(task=dead["child"])))[0]
     done = [one["name"] for one in steps if one["state"] == "done"]
     if any(is_marked(one) and not any(doubts.settles(name, one["name"]) for name in done) for one in steps):
         advice = f"continue the old one with `synod queue retry {dead['child']}`"
