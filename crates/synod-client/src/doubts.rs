@@ -21,6 +21,11 @@ fn has_any(text: &str, parts: &str) -> bool {
     parts.split(' ').any(|part| text.contains(part))
 }
 
+/// The warning for a task that ends well although this step may have had its effect.
+pub fn lost_answer(name: &str) -> String {
+    format!("`{name:.60}` may have lost only its answer; check whether it had its effect")
+}
+
 /// Whether a text says that a service has answered with a no.
 pub fn is_refusal(text: &str) -> bool {
     let text = text.to_lowercase();

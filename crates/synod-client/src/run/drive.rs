@@ -188,6 +188,9 @@ impl Run {
         {
             self.depart(&format!("the function has returned without the recorded `{name}`"));
         }
+        if result.is_ok() {
+            self.note_lost_answer();
+        }
         match (self.with(|state| state.ending.clone()), result) {
             // The node ends such a task as cancelled.
             (None, Err(it)) if it.is_cancel() && self.with(|state| state.replay.cancel.is_some()) => {

@@ -7,7 +7,7 @@
 use super::machine::Call;
 use super::{Failure, Run};
 use crate::doubts;
-use crate::verbs::queue::full::Step;
+use crate::verbs::queue::full::{Step, StepsStep};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 use std::panic::Location;
@@ -165,6 +165,15 @@ impl Run {
             // The record of the failure gets the same error.
             let _ = self.space.send(&step).await;
         }
+    }
+
+    /// Warns of a failure in doubt that the function has passed over, for example with a fallback.
+    pub(super) fn note_lost_answer(&self) {
+        self.with(|state| {
+            let is_open = |it: &&StepsStep| it.order.is_some_and(|order| state.doubtful.contains(&order));
+            let record = state.replay.records.values().filter(is_open).min_by_key(|it| it.order);
+            state.warning = state.warning.take().or(record.map(|it| doubts::lost_answer(&it.name)));
+        });
     }
 
     /// Stops a restart that would give a step in doubt a new key.

@@ -192,6 +192,36 @@ fn a_loop_around_a_payment_is_noticed_in_the_shell() {
 }
 
 #[test]
+fn a_fallback_after_a_lost_answer_leaves_a_warning() {
+    for (answer, is_warned) in [("connection reset", true), ("declined", false)] {
+        let house = &House::open();
+        let (space, in_rust) = (house.space().agent("heron"), push(house));
+        let card = |step: synod_client::RunningStep| async move {
+            step.key().await?;
+            Err(Failure::new(answer))
+        };
+        let function = |run: Run| async move {
+            match run.step("card", card).await {
+                Err(_) => run.step("bank", |_| async { Ok(()) }).await,
+                paid => paid,
+            }
+        };
+        block(async {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().pop().unwrap();
+            space.queue().run_with(claimed, RunOptions::default(), function).await.unwrap();
+        });
+        let in_shell = push(house);
+        let card = format!("synod step card -- sh -c 'echo {answer}; [ -z $SYNOD_STEP_KEY ]'");
+        drain_with(house, &[], &format!("{card} || synod step bank -- true"));
+        for task in [in_rust, in_shell] {
+            let why = house.ask(&format!("queue why {task}")).to_string();
+            let end = (end_of(house, &task).0, why.contains("`card` may have lost only its answer"));
+            assert_eq!(end, ("done".into(), is_warned), "{answer}: {why}");
+        }
+    }
+}
+
+#[test]
 fn a_retry_does_not_send_after_a_refund_that_has_failed() {
     let script = "synod step send --retries 0 -- sh -c 'echo send >> books; false' && exit
         synod step refund --retries 0 -- sh -c 'echo refund >> books; false'";

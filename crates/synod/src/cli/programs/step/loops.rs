@@ -3,13 +3,13 @@
 //! Nothing shows whether a program has read its key. So each command that is repeated after its failure counts,
 //! unless its name says that it polls, as in `until synod step probe -- …`, and it does not name the variable.
 
-use super::{Failed, Kind, Step, is_strict};
+use super::{Failed, Kind, Scope, Step, is_strict};
 use crate::cli::common::exit::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fs;
-use synod_client::doubts;
 use synod_client::verbs::queue::full::{self as queue, StepsStep};
+use synod_client::{Space, doubts};
 
 const VARIABLE: &str = "SYNOD_STEP_KEY";
 /// One line for each [`Called`].
@@ -54,6 +54,30 @@ pub fn check_key(cmd: &[String]) -> Result<(), Failure> {
 fn output(step: &StepsStep) -> Value {
     let text = step.result.value.as_str().unwrap_or_default();
     serde_json::from_str(text).unwrap_or_else(|_| text.into())
+}
+
+fn is_refused(failed: &StepsStep) -> bool {
+    doubts::is_refusal(failed.result["output"].as_str().unwrap_or_default())
+}
+
+fn calls_of(scope: &Scope) -> Vec<Called> {
+    scope.read(CALLS).unwrap_or_default().lines().flat_map(serde_json::from_str).collect()
+}
+
+/// The warning for a script that has ended well after a command with a key has failed, as in `card || bank`.
+pub async fn lost_answer(space: &Space, task: u64, scope: &Scope) -> Option<String> {
+    let calls = calls_of(scope);
+    let afterwards = calls.iter().skip(1).map(|it| it.failures).chain([scope.failures().len()]);
+    for (call, _) in
+        calls.iter().zip(afterwards).filter(|(it, failures)| it.has_key && *failures > it.failures)
+    {
+        let (name, occurrence) = (Some(call.name.clone()), Some(call.occurrence));
+        let list = queue::Steps { task, name, occurrence, all: true, ..Default::default() };
+        if space.send(&list).await.ok()?.steps.iter().any(|it| it.state == "failed" && !is_refused(it)) {
+            return Some(doubts::lost_answer(&call.name));
+        }
+    }
+    None
 }
 
 /// A step in doubt, with the number of its failure unless it has printed an error.
@@ -103,14 +127,13 @@ impl Step<'_> {
         if !is_new || occurrence < 2 || !has_key && (polls(name) || failures.is_empty()) {
             return Ok(());
         }
-        let listed = self.scope.read(CALLS).unwrap_or_default();
-        let calls: Vec<Called> = listed.lines().flat_map(serde_json::from_str).collect();
+        let calls = calls_of(&self.scope);
         let is_earlier = |it: &Called| it.name == name && it.input == input && it.occurrence < occurrence;
         let Some(at) = calls.iter().rposition(is_earlier) else { return Ok(()) };
         let Some(previous) = self.recorded_at(calls[at].occurrence).await?.pop() else { return Ok(()) };
         let is_failed = previous.state == "failed";
         let has_doubt = match is_failed {
-            true => !doubts::is_refusal(previous.result["output"].as_str().unwrap_or_default()),
+            true => !is_refused(&previous),
             false => has_key && doubts::shows_doubt(&output(&previous)),
         };
         let own = has_doubt.then_some((name, previous.order.filter(|_| is_failed)));

@@ -8,7 +8,9 @@ use crate::cli::agents::setup::shell;
 use crate::cli::common::json::items;
 use crate::cli::common::pages::Pages;
 use crate::cli::common::process::stop_requested;
-use crate::cli::programs::step::{ABORTED, Branches, Expected, GIVEN_BACK, STOP_FILE, SUSPENDED, Scope};
+use crate::cli::programs::step::{
+    ABORTED, Branches, Expected, GIVEN_BACK, STOP_FILE, SUSPENDED, Scope, lost_answer,
+};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
@@ -400,10 +402,13 @@ impl Renewed {
 
     /// Reports the output of a program that has ended well, unless it is strict and has skipped a record.
     async fn succeed(&self, printed: &[u8]) -> End {
-        match self.departure().await {
-            Some(why) if self.piece.is_strict => return ("failed", self.fail(why, true).await),
-            Some(why) => drop(self.say("annotate", &format!(",\"warning\":{}", Value::from(why))).await),
-            None => {}
+        let warning = match (self.departure().await, &self.piece.steps) {
+            (Some(why), _) if self.piece.is_strict => return ("failed", self.fail(why, true).await),
+            (None, Some(steps)) => lost_answer(&self.agent, self.piece.number, &Scope::top(steps)).await,
+            (why, _) => why,
+        };
+        if let Some(warning) = warning {
+            drop(self.say("annotate", &format!(",\"warning\":{}", Value::from(warning))).await);
         }
         match self.finish(printed).await {
             // The space does not accept the result; another attempt would not help.
