@@ -106,7 +106,7 @@ test("a loop around two steps does not repeat the first one, but a handler may",
         return await task.step("ship", ship, { retries: 0 });
       } catch {
         if (task.body === "handler") return await pay();
-        await task.step(task.body, () => null);
+        await task.step(String(task.body), () => null);
       }
     }
     return null;
@@ -122,7 +122,7 @@ test("a loop around two steps does not repeat the first one, but a handler may",
 test("results and names are read as in the other SDKs", () => {
   const cases = JSON.parse(readFileSync(new URL("../../judge/doubts.json", import.meta.url), "utf8"));
   /** @type {[string, string, (value: any) => boolean][]} */
-  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["settles", "leaves", ([name, missed]) => settles(name, missed)]];
+  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["settles", "leaves", ([name, missed]) => settles(String(name), String(missed))]];
   for (const [yes, no, rule] of rules) assert.deepEqual([...cases[yes], ...cases[no]].filter(rule), cases[yes]);
 });
 

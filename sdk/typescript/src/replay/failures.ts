@@ -65,7 +65,7 @@ const isKept = (value: unknown): boolean => isJson(value) && (JSON.stringify(val
 
 /** Properties such as the status of a response, and its parsed body. Other texts could be credentials. */
 function numbersOf(value: unknown): object | undefined {
-  const all = Object.entries({ status: (value as Response).status, ...(value as object) });
+  const all: [string, unknown][] = Object.entries({ status: (value as Response).status, ...(value as object) });
   const numbers = ArrayBuffer.isView(value) ? [] : all.filter(([, inner]) => Number.isFinite(inner)).slice(0, 20);
   const { status, data } = value as { status?: unknown; data?: unknown };
   if (Number.isFinite(status) && ![401, 403].includes(status as number) && data && isKept(data))

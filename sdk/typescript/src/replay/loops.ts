@@ -6,6 +6,7 @@
 
 import { FatalError, Refusal, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { chain, verdict } from "../values/providers.js";
+import type { StepsStep } from "../verbs/queue.js";
 import type { Call, Miss, Scope } from "./call.js";
 import { isAmount, isRefusal, isUndo, maySettle, settles, showsDoubt } from "./doubts.js";
 import type { Described } from "./failures.js";
@@ -217,12 +218,13 @@ export const leftInDoubt = (scope: Scope): Call | undefined =>
 
 /** Looks whether a child takes the place of one that has died of a lost answer. */
 export async function checkSpawn(run: Run, call: Call, dead: Shown): Promise<void> {
-  const listed = run.task.holder.queue.steps(dead.child!, { all: true, limit: 1_000 });
-  // The child may be deleted, or its queue may not be for this token.
-  const steps = await listed.then(
-    (page) => page.steps ?? [],
-    (error: Error) => (error instanceof Refusal ? [] : Promise.reject(error)),
-  );
+  const steps: StepsStep[] = [];
+  try {
+    for await (const one of run.task.holder.queue.steps(dead.child!, { all: true, limit: 1_000 })) steps.push(one);
+  } catch (error) {
+    // The child may be deleted, or its queue may not be for this token.
+    if (!(error instanceof Refusal)) throw error;
+  }
   const isSettled = ({ name }: { name: string }) =>
     steps.some((one) => one.state === "done" && settles(one.name, name));
   if (steps.some((one) => one.state === "failed" && isMarked(one) && !isSettled(one)))
