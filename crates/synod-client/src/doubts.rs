@@ -9,8 +9,10 @@ pub const UNDOING: &str = "(undoing)";
 
 const STATUSES: [&str; 5] = ["status", "status_code", "statusCode", "http_status", "code"];
 const REFUSED: &str = "declin refus reject denied insufficient funds expired invalid found sold stock fraud \
-                       forbidden unauthori limit honor 429";
+                       forbidden unauthori limit honor balance 429";
 const LOST: &str = "connection timeout timed json gateway idempoten";
+/// Parts of the names of the fields that explain a failure.
+const REASONS: &str = "error status reason message cause code result detail";
 const FAILED: [&str; 5] = ["error", "failed", "failure", "timeout", "unknown"];
 const OF_MONEY: &str = "refund void revers";
 const OF_ALL: &str = "undo rollback compensat";
@@ -29,7 +31,8 @@ pub fn lost_answer(name: &str) -> String {
 /// Whether a text says that a service has answered with a no.
 pub fn is_refusal(text: &str) -> bool {
     let text = text.to_lowercase();
-    has_any(&text, REFUSED) && !has_any(&text, LOST)
+    let has_status = |status| [": ", "("].iter().any(|before| text.contains(&format!("{before}{status}")));
+    has_any(&text, REFUSED) && !has_any(&text, LOST) && !(502..=504).any(has_status)
 }
 
 fn number(value: &Value) -> Option<u64> {
@@ -45,6 +48,36 @@ pub fn is_amount(result: &Value) -> bool {
     number(result).is_some_and(|it| !matches!(it, 200..=204 | 400..=404 | 409 | 422 | 429) && !is_lost(it))
 }
 
+#[derive(PartialEq)]
+enum Failed {
+    InDoubt,
+    Refused,
+}
+
+/// What the fields of an object report.
+fn failure_in(result: &Value) -> Option<Failed> {
+    let mut statuses = STATUSES.iter().filter_map(|name| number(&result[name]));
+    if let Some(status) = statuses.find(|status| (400..600).contains(status)) {
+        return Some(if is_lost(status) { Failed::InDoubt } else { Failed::Refused });
+    }
+    let has_error = !result["error"].is_null() && result["error"] != false && result["error"] != "";
+    let has_failed = ["ok", "success", "paid"].iter().any(|name| result[name] == false);
+    let reasons = result.as_object()?.iter().filter(|(name, _)| has_any(&name.to_lowercase(), REASONS));
+    let is_refused = is_refusal(&reasons.map(|(_, said)| said.to_string()).collect::<String>());
+    (has_error || has_failed || shows_doubt(&result["status"]) || result["status"] == "declined")
+        .then_some(if is_refused { Failed::Refused } else { Failed::InDoubt })
+}
+
+/// Whether a result reports a refusal, such as `{"status": 402}`.
+pub fn shows_refusal(result: &Value) -> bool {
+    number(result) == Some(402) || failure_in(result) == Some(Failed::Refused)
+}
+
+/// Whether a restart with this body begins a new round, unlike one that only counts its tries.
+pub fn is_new_round(before: &Value, body: &Value) -> bool {
+    body != before && !has_any(&body.to_string().to_lowercase(), "attempt retry retries \"tries \"try")
+}
+
 /// Whether a result reports a failure that is no refusal, such as `false` or `{"status": 504}`.
 pub fn shows_doubt(result: &Value) -> bool {
     match result {
@@ -54,16 +87,7 @@ pub fn shows_doubt(result: &Value) -> bool {
                 && !pair[1].is_number()
                 && (shows_doubt(&pair[0]) || pair[1].is_string() && shows_doubt(&pair[1]))
         }
-        Value::Object(_) => {
-            let mut statuses = STATUSES.iter().filter_map(|name| number(&result[name]));
-            if let Some(status) = statuses.find(|status| (400..600).contains(status)) {
-                return is_lost(status);
-            }
-            let has_error = !result["error"].is_null() && result["error"] != false && result["error"] != "";
-            let has_failed = ["ok", "success", "paid"].iter().any(|name| result[name] == false);
-            let said = ["error", "status", "reason", "message"].map(|name| result[name].to_string()).concat();
-            (has_error || has_failed || shows_doubt(&result["status"])) && !is_refusal(&said)
-        }
+        Value::Object(_) => failure_in(result) == Some(Failed::InDoubt),
         _ => {
             number(result).is_some_and(is_lost)
                 || result
@@ -87,6 +111,10 @@ pub fn words(name: &str) -> Vec<String> {
         .collect()
 }
 
+fn numbers(name: &str) -> Vec<&str> {
+    name.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty()).collect()
+}
+
 fn says(words: &[String], starts: &str) -> bool {
     words.iter().any(|word| starts.split(' ').any(|start| word.starts_with(start)))
 }
@@ -97,7 +125,13 @@ pub fn is_undo(name: &str) -> bool {
 }
 
 /// Whether a step with this name undoes the one that has missed its answer, or looks its outcome up.
+///
+/// One with other numbers in its name is for another item.
 pub fn settles(name: &str, missed: &str) -> bool {
+    let (mine, theirs) = (numbers(name), numbers(missed));
+    if !mine.is_empty() && !theirs.is_empty() && !mine.iter().any(|it| theirs.contains(it)) {
+        return false;
+    }
     let (own, others) = (words(name), words(missed));
     let shares = own.iter().any(|word| word.len() > 2 && others.contains(word))
         || says(&own, PAYING) && says(&others, PAYING);

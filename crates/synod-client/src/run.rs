@@ -223,7 +223,7 @@ impl Run {
     ///
     /// It keeps its number, unread signals, exclusive key and budget.
     pub async fn restart<T>(&self, body: Option<Value>) -> T {
-        self.check_restart().await;
+        self.check_restart(body.as_ref()).await;
         self.change(|state| _ = state.ending.get_or_insert(Ending::Restart(body)));
         pending().await
     }

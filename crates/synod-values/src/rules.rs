@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 27;
+pub const NEWEST: u16 = 28;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -299,5 +299,10 @@ impl Rules {
     /// A cancel waits for a step that keeps failing only for half of the grace period, and its compensation begins with short pauses.
     pub fn limits_repeats(self) -> bool {
         self.0 >= 27
+    }
+
+    /// `force` also reopens the failures that have ended a strict task, although steps have followed them.
+    pub fn forces_strict_tasks(self) -> bool {
+        self.0 >= 28
     }
 }

@@ -5,6 +5,7 @@ import itertools
 import json
 import subprocess
 from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from email.message import Message
 from functools import partial
@@ -226,6 +227,8 @@ def test_results_and_names_are_read_as_in_the_other_sdks() -> None:
         ("in_doubt", "clear"): doubts.shows_doubt,
         ("amounts", "statuses"): doubts.is_amount,
         ("settles", "leaves"): lambda pair: doubts.settles(*pair),
+        ("refusals", "no_refusals"): doubts.shows_refusal,
+        ("new_rounds", "same_rounds"): lambda pair: doubts.is_new_round(*pair),
     }
     for (yes, no), rule in rules.items():
         assert [*filter(rule, cases[yes] + cases[no])] == cases[yes]
@@ -869,3 +872,110 @@ def test_a_fallback_that_loses_its_answer_is_in_doubt_after_a_refusal(client: Cl
     with working(client, form(handle)):
         ended(client, task := client.queue.push("work").task)
     assert "`bank` may have lost only its answer" in " ".join(client.queue.why(task).because)
+
+
+@both
+@pytest.mark.parametrize("refusal", [HTTPError("", 402, "", Message(), None), {"ok": False, "cause": "no funds"}])
+def test_a_refused_payment_is_repeated_although_another_step_has_failed(
+    client: Client, form: Form, refusal: Any
+) -> None:
+    keys = set[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def debit() -> Any:
+            keys.add(task.step_key)
+            if isinstance(refusal, Exception):
+                raise refusal
+            return refusal
+
+        for _ in range(2):
+            with suppress(HTTPError):
+                await wait(task.step("debit", debit))
+            with suppress(OSError):
+                await wait(task.step("read", fail))
+
+    with working(client, form(handle), strict=True):
+        assert (ended(client, client.queue.push("work").task).state, len(keys)) == ("done", 2)
+
+
+@both
+def test_force_repeats_only_the_failed_items_of_a_strict_batch(client: Client, form: Form) -> None:
+    keys = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def debit() -> None:
+            keys.append(task.step_key)
+            fail() if len(keys) in (1, 3) else None
+
+        errors = list[OSError]()
+        for item in range(4):
+            try:
+                await wait(task.step(f"debit {item}", debit))
+            except OSError as error:
+                errors.append(error)
+        if errors[1:]:  # The first failure is handled, and so stays.
+            raise errors[1]
+
+    with working(client, form(handle), strict=True):
+        task = client.queue.push("work").task
+        assert ended(client, task).state == "dead"
+        assert f"retry {task} --force" in " ".join(client.queue.why(task).because)
+        client.queue.retry(task, force=True)
+        assert (ended(client, task).state, keys[4:]) == ("done", [keys[2]])
+
+
+@both
+@pytest.mark.parametrize("retries_child", [False, True])
+def test_a_retry_continues_a_child_that_its_parent_would_replace(
+    client: Client, form: Form, retries_child: bool
+) -> None:
+    keys = defaultdict[str, list[str]](list)
+
+    async def handle(task: Any, wait: Any) -> Any:
+        def pay() -> None:
+            keys[task.body].append(task.step_key)
+            fail() if task.body == "first" and len(keys["first"]) == 1 else None
+
+        if task.body:
+            return await wait(task.with_options(retries=0).step("pay", pay))
+        left = ["first", "second"]
+        for _ in range(2):
+            children = [await wait(task.spawn("work", member)) for member in left]
+            ends = await wait(task.gather(children, return_exceptions=True))
+            left = [member for member, end in zip(left, ends, strict=True) if end]
+            await wait(task.step("log", int))
+
+    with working(client, form(handle), strict=True):
+        task = client.queue.push("work").task
+        assert ended(client, task).state == "dead"
+        if retries_child:
+            client.queue.retry(child := next(one.child for one in client.queue.steps(task)))
+            assert ended(client, child).state == "done"
+            client.queue.retry(task)
+            assert ended(client, task).state == "dead"
+        client.queue.retry(task, force=True)
+        assert (ended(client, task).state, [len({*own}) for own in keys.values()]) == ("done", [1, 1])
+
+
+@both
+@pytest.mark.parametrize(("name", "state"), [("month", "done"), ("attempt", "dead")])
+def test_a_restart_with_another_body_is_a_new_round(client: Client, form: Form, name: str, state: str) -> None:
+    async def handle(task: Any, wait: Any) -> None:
+        with suppress(OSError):
+            await wait(task.step("receipt", lambda: task.step_key and fail()))
+        task.restart({name: 2}) if task.body[name] == 1 else None
+
+    with working(client, form(handle), strict=True):
+        assert ended(client, client.queue.push("work", {name: 1}).task).state == state
+
+
+def test_a_step_on_a_thread_of_a_pool_knows_its_task(client: Client) -> None:
+    def handle(task: Task) -> list[bool]:
+        def step(item: int) -> bool:
+            return task.step(f"debit {item}", lambda: synod.current_task().step_key == task.step_key)
+
+        with ThreadPoolExecutor() as pool:
+            return list(pool.map(step, range(3)))
+
+    with working(client, handle, strict=True):
+        assert ended(client, client.queue.push("work").task).result == [True] * 3

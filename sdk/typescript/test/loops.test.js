@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { isAmount, settles, showsDoubt } from "../dist/replay/doubts.js";
+import { isAmount, isNewRound, settles, showsDoubt, showsRefusal } from "../dist/replay/doubts.js";
 import { described } from "../dist/replay/failures.js";
 import { ended } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
@@ -122,7 +122,8 @@ test("a loop around two steps does not repeat the first one, but a handler may",
 test("results and names are read as in the other SDKs", () => {
   const cases = JSON.parse(readFileSync(new URL("../../judge/doubts.json", import.meta.url), "utf8"));
   /** @type {[string, string, (value: any) => boolean][]} */
-  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["settles", "leaves", ([name, missed]) => settles(String(name), String(missed))]];
+  const rules = [["in_doubt", "clear", showsDoubt], ["amounts", "statuses", isAmount], ["settles", "leaves", ([name, missed]) => settles(String(name), String(missed))],
+    ["refusals", "no_refusals", showsRefusal], ["new_rounds", "same_rounds", ([before, body]) => isNewRound(before, body)]];
   for (const [yes, no, rule] of rules) assert.deepEqual([...cases[yes], ...cases[no]].filter(rule), cases[yes]);
 });
 
@@ -214,3 +215,59 @@ for (const strict of [false, true])
     assert.deepEqual([(await ended(synod, task)).state, keys.size], ["done", 4]);
     assert.doesNotMatch((await synod.queue.why(task)).because.join(), /idempotency key/);
   });
+
+test("a refused payment is repeated although another step has failed, and a new body begins a new round", async (context) => {
+  const { synod } = connect();
+  const keys = new Set();
+  working(context, synod, async (task) => {
+    const debit = () => (keys.add(task.stepKey).size % 2 ? Promise.reject(new Error("declined")) : Promise.resolve({ ok: false, cause: "no funds" }));
+    for (let round = 0; round < 3; round++) {
+      await task.step("debit", debit).catch(() => null);
+      await task.step("read", () => Promise.reject(new Error("down"))).catch(() => null);
+    }
+    await task.step("receipt", ({ key }) => Promise.reject(new Error(`socket hang up: ${key.length}`))).catch(() => null);
+    if (task.body === "May") await task.restart("June");
+  }, { strict: true });
+  assert.deepEqual([(await ended(synod, (await synod.queue.push("work", "May")).task)).state, keys.size], ["done", 6]);
+});
+
+test("force repeats only the failed item of a strict batch", async (context) => {
+  const { synod } = connect();
+  const keys = /** @type {string[]} */ ([]);
+  working(context, synod, async (task) => {
+    const errors = /** @type {Error[]} */ ([]);
+    for (let item = 0; item < 3; item++)
+      await task.step(`debit ${item}`, ({ key }) => (keys.push(key) === 2 ? Promise.reject(new Error("busy")) : null)).catch((/** @type {Error} */ error) => errors.push(error));
+    if (errors[0]) throw errors[0];
+  }, { strict: true });
+  const { task } = await synod.queue.push("work", null);
+  assert.equal((await ended(synod, task)).state, "dead");
+  await synod.queue.retry(task, { force: true });
+  assert.deepEqual([(await ended(synod, task)).state, keys.slice(3)], ["done", [keys[1]]]);
+});
+
+test("a retry continues a child that its parent would replace", async (context) => {
+  const { synod } = connect();
+  const keys = /** @type {string[]} */ ([]);
+  working(context, synod, async (task) => {
+    if (task.body === "second") return null;
+    if (task.body) return task.step("pay", ({ key }) => (keys.push(key) === 1 ? Promise.reject(new Error("socket hang up")) : null), { retries: 0 });
+    const [first] = await task.gatherSettled([await task.spawn("work", "first"), await task.spawn("work", "second")]);
+    await task.step("log", () => null);
+    return first?.status === "rejected" ? task.gather([await task.spawn("work", "first")]) : null;
+  }, { strict: true });
+  for (const retriesChild of [false, true]) {
+    keys.length = 0;
+    const { task } = await synod.queue.push("work", null);
+    assert.equal((await ended(synod, task)).state, "dead");
+    if (retriesChild) {
+      const child = Number((await synod.queue.steps(task)).steps?.[0]?.child);
+      await synod.queue.retry(child);
+      assert.equal((await ended(synod, child)).state, "done");
+      await synod.queue.retry(task);
+      assert.equal((await ended(synod, task)).state, "dead");
+    }
+    await synod.queue.retry(task, { force: true });
+    assert.deepEqual([(await ended(synod, task)).state, new Set(keys).size], ["done", 1]);
+  }
+});

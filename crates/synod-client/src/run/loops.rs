@@ -54,7 +54,7 @@ pub struct Repeat(String, Option<Failure>);
 #[derive(Debug, Default)]
 pub struct Misses {
     by_name: HashMap<String, Miss>,
-    /// For each name, the site and the place of its newest call.
+    /// For each name, the site and the place of its newest call, unless that was refused.
     calls: HashMap<String, (Site, u64)>,
     /// The names of the steps that return amounts or ids.
     counting: HashSet<String>,
@@ -65,6 +65,11 @@ pub struct Misses {
 }
 
 impl Misses {
+    /// A step that was refused has nothing to repeat, whatever fails after it.
+    pub fn note_refusal(&mut self, name: &str) {
+        self.calls.remove(name);
+    }
+
     /// The one that a step repeats, or whose round it begins again.
     pub fn take(&mut self, call: &Call, site: Site) -> Option<Miss> {
         let previous = self.calls.insert(call.key.name.clone(), (site, call.place));
@@ -102,6 +107,9 @@ impl Run {
             let misses = state.replay.misses(&call.key.inside);
             misses.by_name.retain(|missed, miss| miss.is_cancel() || !doubts::settles(name, missed));
             misses.has_undone |= doubts::is_undo(name);
+            if doubts::shows_refusal(result) && !misses.counting.contains(name) {
+                misses.note_refusal(name);
+            }
             misses.counting.extend(doubts::is_amount(result).then(|| name.clone()));
             misses.counting.contains(name)
         });
@@ -177,13 +185,16 @@ impl Run {
     }
 
     /// Stops a restart that would give a step in doubt a new key.
-    pub(super) async fn check_restart(&self) {
+    pub(super) async fn check_restart(&self, body: Option<&Value>) {
+        if body.is_some_and(|body| doubts::is_new_round(self.task.body(), body)) {
+            return;
+        }
         let is_open = |it: &&Miss| matches!(it.how, Missed::Failure(_)) && !it.is_cancel();
         if let Some(miss) =
             self.with(|state| state.replay.misses(&None).by_name.values().find(is_open).cloned())
         {
             let text = format!(
-                "a restart would repeat `{:.60}` after its failure, {NEW_KEY}; give it `retries`",
+                "a restart would repeat `{:.60}` after its failure, {NEW_KEY}; give it `retries`; if the next round is a new one, give it another body",
                 miss.name
             );
             self.stop(Repeat(text, None)).await;

@@ -241,6 +241,8 @@ impl Run {
             self.note_miss(&call, Missed::Failure(failure.clone()));
         } else if is_open && !doubts::is_refusal(&failure.reason) {
             self.note_miss(&call, Missed::Other(failure.clone()));
+        } else {
+            self.with(|state| state.replay.misses(&call.key.inside).note_refusal(&call.key.name));
         }
         self.with(|state| {
             if options.retries.is_some() {

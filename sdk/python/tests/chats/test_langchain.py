@@ -8,7 +8,7 @@ import pytest
 from langchain.agents import create_agent, middleware
 from langchain_core.language_models import FakeListChatModel, GenericFakeChatModel
 from langchain_core.output_parsers import JsonOutputParser
-from langchain_core.tools import tool
+from langchain_core.tools import BaseTool, tool
 from test_durable_langgraph import Scripted, handler, play
 from test_steps import text
 from workers import stops, working
@@ -27,7 +27,7 @@ def agent(calls: Counter[str], turns: list[str], *parts: Any, tools: Any = (), k
         return "booked"
 
     made = [[{"name": name, "args": {}, "id": f"{name}{n}"} for name in one.split()] for n, one in enumerate(turns)]
-    listed = [tool(one, description="A tool.") for one in (book, *tools)]
+    listed = [one if isinstance(one, BaseTool) else tool(one, description="A tool.") for one in (book, *tools)]
     return create_agent(kind(calls=calls, turns=made, disable_streaming=True), listed, middleware=parts)
 
 

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from langchain.agents import middleware
 from langchain_core.messages import ToolMessage
-from langchain_core.tools import tool
+from langchain_core.tools import ToolException, tool
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.graph import END, START, StateGraph
 from langgraph.types import Send, interrupt
@@ -367,3 +367,16 @@ def test_a_handler_waits_for_a_step_that_outlasts_its_node(client: Client) -> No
     timed_out, refunded, order = threading.Event(), threading.Event(), list[str]()
     answered(client, of_graph(single(node, timeout=2, error_handler=refund)), strict=True)
     assert order in (["pay", "refund"], ["refund"])  # On a busy machine, the step does not begin in time.
+
+
+@pytest.mark.parametrize(("said", "end"), [("The bank is silent", ("dead", 1)), ("Card declined", ("done", 2))])
+def test_a_tool_exception_does_not_let_a_strict_model_pay_again(client: Client, said: str, end: Any) -> None:
+    def pay() -> str:
+        """Pay."""
+        keys.add(current_task().step_key)
+        raise ToolException(said)
+
+    keys, paying = set[str](), tool(pay)
+    paying.handle_tool_error = True
+    graph = agent(Counter(), ["pay", "pay"], tools=[paying])
+    assert (answered(client, handler(graph, "async"), strict=True).state, len(keys)) == end

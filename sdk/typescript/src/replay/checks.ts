@@ -1,6 +1,6 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
-import { FatalError, OutageError } from "../errors.js";
+import { type FailedError, FatalError, OutageError } from "../errors.js";
 import { CUT, unusableOf, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
@@ -43,6 +43,8 @@ export class Checks {
   readonly badReplies = new WeakMap<object, number>();
   /** The children that no `gather` has asked for, with the numbers of their spawns. */
   readonly children = new Map<number, [Call, number]>();
+  /** The errors and numbers of the children whose deaths the handler has got, by their inputs and names. */
+  readonly dead = new Map<string, [FailedError, number]>();
   private readonly warnings = new Set<string>();
 
   constructor(private readonly run: Run) {}

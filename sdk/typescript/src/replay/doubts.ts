@@ -2,9 +2,13 @@
 //
 // The other SDKs have the same rules, and `sdk/judge/doubts.json` has the cases for all of them.
 
+import { stringify } from "../values/json.js";
+
 const REFUSED =
-  /declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor/i;
-const LOST = /connection|timeout|timed|json|gateway|idempoten/i;
+  /declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor|balance|too many/i;
+const LOST = /connection|timeout|timed|json|gateway|idempoten|(: |\()50[234]\b/i;
+/** Finds the fields that explain a failure. */
+const REASONS = /error|status|reason|message|cause|code|result|detail/i;
 const FAILED = /^\s*(error|failed|failure|timeout|unknown)\s*$/i;
 const STATUSES = ["status", "status_code", "statusCode", "http_status", "code"];
 const LOST_STATUSES = [408, 500, 502, 503, 504];
@@ -40,13 +44,27 @@ export function showsDoubt(result: unknown): boolean {
       LOST_STATUSES.includes(numberOf(result)) ||
       (typeof result === "string" && FAILED.test(result))
     );
+  return failureIn(result) === "in doubt";
+}
+
+/** What the fields of an object report. */
+function failureIn(result: object): "in doubt" | "refused" | undefined {
   const fields = result as Record<string, unknown>;
   const found = STATUSES.map((name) => numberOf(fields[name])).find((one) => one >= 400 && one < 600);
-  if (found) return LOST_STATUSES.includes(found);
-  const { ok, success, paid, error, status, reason, message } = fields;
-  if (!(error || [ok, success, paid].includes(false) || showsDoubt(status))) return false;
-  return !isRefusal(JSON.stringify([error, status, reason, message]));
+  if (found) return LOST_STATUSES.includes(found) ? "in doubt" : "refused";
+  const { ok, success, paid, error, status } = fields;
+  if (!(error || [ok, success, paid].includes(false) || showsDoubt(status) || status === "declined")) return undefined;
+  const reasons = Object.keys(fields).filter((name) => REASONS.test(name));
+  return isRefusal(stringify(reasons.map((name) => fields[name]))) ? "refused" : "in doubt";
 }
+
+/** Whether a result reports a refusal, such as `{ status: 402 }`. */
+export const showsRefusal = (result: unknown): boolean =>
+  typeof result === "object" && result ? failureIn(result) === "refused" : numberOf(result) === 402;
+
+/** Whether a restart with this body begins a new round, unlike one that only counts its tries. */
+export const isNewRound = (before: unknown, body: unknown): boolean =>
+  stringify(body) !== stringify(before) && !/attempt|retry|retries|"tries|"try/i.test(stringify(body));
 
 /** The same for what a tool tells its model, which may be any text. */
 export const complains = (response: unknown): boolean =>
@@ -62,8 +80,10 @@ const words = (name: string): string[] =>
 export const isUndo = (name: string): boolean =>
   words(name).some((word) => [OF_MONEY, OF_ALL, OF_ONE].some((start) => start.test(word)));
 
-/** Whether a step with this name undoes the one that has missed its answer, or looks its outcome up. */
+/** Whether a step with this name undoes the one that has missed its answer, or looks its outcome up. One with other numbers in its name is for another item. */
 export function settles(name: string, missed: string): boolean {
+  const [mine, theirs] = [name.match(/\d+/g), missed.match(/\d+/g)];
+  if (mine && theirs && !mine.some((number) => theirs.includes(number))) return false;
   const [own, others] = [words(name), words(missed)];
   const has = (all: string[], kind: RegExp): boolean => all.some((word) => kind.test(word));
   const shares =

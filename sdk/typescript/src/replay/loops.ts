@@ -4,11 +4,11 @@
 // A closure does not show its arguments, so the next item of a batch looks the same. Both are right
 // if the attempt ends with the failure: the next one repeats the failed step under its own key.
 
-import { FatalError, Refusal, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
+import { type FailedError, FatalError, Refusal, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { chain, verdict } from "../values/providers.js";
 import type { StepsStep } from "../verbs/queue.js";
 import type { Call, Miss, Scope } from "./call.js";
-import { isAmount, isRefusal, isUndo, maySettle, settles, showsDoubt } from "./doubts.js";
+import { isAmount, isRefusal, isUndo, maySettle, settles, showsDoubt, showsRefusal } from "./doubts.js";
 import type { Described } from "./failures.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
@@ -132,6 +132,7 @@ export function noteMiss(
     (record && !isRefused(error))
   )
     scope.misses.set(labelOf(call, terms), miss);
+  else scope.made.delete(labelOf(call, terms)); // A step that was refused has nothing to repeat.
 }
 
 export const lostAnswer = (step: { name: string }): string =>
@@ -145,6 +146,7 @@ export function noteResult(call: Call, terms: StepOptions, result: unknown): voi
   if (isAmount(result)) scope.counting.add(name);
   else if (!scope.counting.has(name) && showsDoubt(result))
     scope.misses.set(labelOf(call, terms), { call, error: undefined, code: "", isFalse: result === false });
+  else if (!scope.counting.has(name) && showsRefusal(result)) scope.made.delete(labelOf(call, terms));
 }
 
 /** Looks whether a step repeats one that has missed its result, or begins the round of that step again. */
@@ -216,26 +218,24 @@ export function stopTool(run: Run, name: string): void {
 export const leftInDoubt = (scope: Scope): Call | undefined =>
   [...scope.misses.values()].find((miss) => miss.isUnclear)?.call;
 
-/** Looks whether a child takes the place of one that has died of a lost answer. */
-export async function checkSpawn(run: Run, call: Call, dead: Shown): Promise<void> {
+/** Looks whether a child takes the place of one that has died of a lost answer, or that somebody has retried. */
+export async function checkSpawn(run: Run, call: Call, death: FailedError, child: number): Promise<void> {
+  const { queue } = run.task.holder;
   const steps: StepsStep[] = [];
+  const isSettled = ({ name }: StepsStep) => steps.some((one) => one.state === "done" && settles(one.name, name));
   try {
-    for await (const one of run.task.holder.queue.steps(dead.child!, { all: true, limit: 1_000 })) steps.push(one);
+    for await (const one of queue.steps(child, { all: true, limit: 1_000 })) steps.push(one);
+    const isOpen = steps.some((one) => one.state === "failed" && isMarked(one) && !isSettled(one));
+    if (!isOpen && (await queue.show(child)).state === "dead") return;
   } catch (error) {
     // The child may be deleted, or its queue may not be for this token.
-    if (!(error instanceof Refusal)) throw error;
+    if (error instanceof Refusal) return;
+    throw error;
   }
-  const isSettled = ({ name }: { name: string }) =>
-    steps.some((one) => one.state === "done" && settles(one.name, name));
-  if (steps.some((one) => one.state === "failed" && isMarked(one) && !isSettled(one)))
-    run.checks.warn(
-      repeated(
-        call,
-        call,
-        "has died of a lost answer",
-        `continue the old one with \`synod queue retry ${dead.child}\``,
-      ),
-    );
+  const advice = "let this task fail instead, because its retry continues the child";
+  const text = repeated(call, call, "has died in doubt", advice);
+  if (run.terms.strict) run.abort(new SynodError(text, { cause: death }));
+  else run.checks.note(text);
 }
 
 /** Without `strict`, the node would take a compensation that fails for one without effect, and repeat the failure before it. */

@@ -6,7 +6,7 @@ import { around, callAround, here, inCall } from "../transport/blocks.js";
 import { stringify } from "../values/json.js";
 import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
-import { type Call, QUESTION_MAX, checksum, fieldsOf, idOf, shortened } from "./call.js";
+import { type Call, QUESTION_MAX, checksum, fieldsOf, shortened } from "./call.js";
 import { type Block, atWork, renewal } from "./keys.js";
 import { checkSpawn } from "./loops.js";
 import type { Shown } from "./records.js";
@@ -204,9 +204,8 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
   const { inside, kind, name, occurrence } = call;
   let refusal: Refusal | undefined;
   const push = async (): Promise<void> => {
-    const dead = replay.records.byId.get(idOf({ ...call, occurrence: occurrence - 1 }));
-    if (dead?.state === "dead" && dead.input === call.input && !replay.records.byId.has(call.id)) {
-      await checkSpawn(run, call, dead);
+    if (dead && !replay.records.byId.has(call.id)) {
+      await checkSpawn(run, call, ...dead);
       if (run.cause) return;
     }
     try {
@@ -226,6 +225,8 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
     }
   };
   call.input = checksum(stringify([queue, body instanceof Uint8Array ? null : body]));
+  const dead = run.checks.dead.get(`${call.input} ${name}`);
+  run.checks.dead.delete(`${call.input} ${name}`);
   const record = await outcome(
     run,
     call,
@@ -260,5 +261,6 @@ function failure(run: Run, record: Shown): FailedError {
   const { child, name, state, reason } = record;
   const error = new FailedError(`task ${child}, the child \`${name}\`,`, state!, reason, child);
   run.checks.thrown.set(error, record);
+  if (state === "dead") run.checks.dead.set(`${record.input} ${name}`, [error, child!]);
   return error;
 }

@@ -11,6 +11,7 @@ import type { Synod, Transaction } from "../client/client.js";
 import { FatalError, TaskCancelled } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { bytes, toApi } from "../names.js";
+import { isNewRound } from "../replay/doubts.js";
 import { type Entrant, type Winner, branched, first } from "../replay/first.js";
 import { Halted, never } from "../replay/halt.js";
 import { leftInDoubt } from "../replay/loops.js";
@@ -312,8 +313,9 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. */
   restart(body?: Payload): Promise<never> {
-    const doubted = leftInDoubt(this.run.replay.root)?.name.slice(0, 60);
-    const text = `a restart would repeat \`${doubted}\` after its failure, with a new idempotency key; give it \`retries\``;
+    const missed = leftInDoubt(this.run.replay.root)?.name.slice(0, 60);
+    const doubted = missed && (body === undefined || !isNewRound(this.body, body)) ? missed : undefined;
+    const text = `a restart would repeat \`${doubted}\` after its failure, with a new idempotency key; give it \`retries\`; if the next round is a new one, give it another body`;
     if (doubted && this.terms.strict) return this.run.fail(new FatalError(text));
     if (doubted) this.run.checks.note(text);
     return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));

@@ -142,6 +142,8 @@ fn results_and_names_are_read_as_in_the_other_sdks() {
         ("in_doubt", "clear", doubts::shows_doubt as fn(&Value) -> bool),
         ("amounts", "statuses", doubts::is_amount),
         ("settles", "leaves", settles),
+        ("refusals", "no_refusals", doubts::shows_refusal),
+        ("new_rounds", "same_rounds", |pair| doubts::is_new_round(&pair[0], &pair[1])),
     ];
     for (yes, no, rule) in rules {
         cases[yes].as_array().unwrap().iter().for_each(|case| assert!(rule(case), "{case}"));
@@ -285,4 +287,73 @@ fn a_reminder_is_repeated_while_a_poll_says_no() {
         space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
     });
     assert_eq!(end_of(house, &task), ("done".into(), false));
+}
+
+#[test]
+fn a_refused_payment_is_repeated_although_another_step_has_failed() {
+    let (house, keys) = (&House::open(), &Mutex::new(HashSet::new()));
+    let (space, in_rust) = (house.space().agent("heron"), push(house));
+    let debit = |step: synod_client::RunningStep| async move {
+        let key = step.key().await?;
+        keys.lock().unwrap().insert(key);
+        Err::<(), _>(Failure::new("declined"))
+    };
+    let function = |run: Run| async move {
+        for _ in 0..2 {
+            let _ = run.step("debit", debit).await;
+            let _ = run.step("read", |_| async { Err::<(), _>(Failure::new("down")) }).await;
+        }
+        Ok(())
+    };
+    block(async {
+        let claimed = space.queue().claim("q", Claim::default()).await.unwrap().pop().unwrap();
+        space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
+    });
+    assert_eq!((end_of(house, &in_rust), keys.lock().unwrap().len()), (("done".into(), false), 2));
+    let in_shell = push(house);
+    let debit = "synod step debit -- sh -c 'echo $SYNOD_STEP_KEY >> keys; ! echo declined'";
+    drain_with(
+        house,
+        &["--strict"],
+        &format!("for n in 1 2; do {debit}; synod step read -- false $n; done; true"),
+    );
+    assert_eq!((end_of(house, &in_shell), house.lines("keys").len()), (("done".into(), false), 2));
+}
+
+#[test]
+fn force_repeats_only_the_failed_item_of_a_strict_batch() {
+    let (house, books) = (&House::open(), &Mutex::new(Vec::new()));
+    let (space, task) = (house.space().agent("heron"), push(house));
+    let function = |run: Run| async move {
+        let mut outcome = Ok(());
+        for item in 0..3 {
+            let debit = |step: synod_client::RunningStep| async move {
+                let key = step.key().await?;
+                books.lock().unwrap().push(key);
+                if books.lock().unwrap().len() == 2 { Err(Failure::new("busy")) } else { Ok(()) }
+            };
+            outcome = outcome.and(run.step(&format!("debit {item}"), debit).await);
+        }
+        outcome
+    };
+    let recover = |task: &str, work: &dyn Fn()| {
+        work();
+        assert!(house.ask(&format!("queue why {task}")).to_string().contains("--force"));
+        house.ask(&format!("queue retry {task} --force"));
+        work();
+        assert_eq!(end_of(house, task).0, "done");
+    };
+    recover(&task, &|| {
+        block(async {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().pop().unwrap();
+            space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
+        });
+    });
+    let script = r#"status=0; for n in 0 1 2; do
+        synod step "debit $n" -- sh -c 'echo $SYNOD_STEP_KEY >> keys; [ $(wc -l < keys) != 2 ]' || status=$?
+        done; exit $status"#;
+    recover(&push(house), &|| drop(drain_with(house, &["--strict"], script)));
+    for keys in [books.lock().unwrap().clone(), house.lines("keys")] {
+        assert_eq!((keys.len(), &keys[1]), (4, &keys[3]));
+    }
 }

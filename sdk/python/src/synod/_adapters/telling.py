@@ -54,7 +54,10 @@ class ToolCall:
 
     def complains(self, result: Any) -> bool:
         """Whether its model reads of a failure that is no refusal."""
-        said = () if self.is_put_off(result) else self.outcome(result).get(writer.OUTPUT, ())
+        outcome = {} if self.is_put_off(result) else self.outcome(result)
+        if "error.type" in outcome:  # Such as `ModelRetry` or `ToolException`.
+            return not doubts.is_refusal(outcome.get("error.message") or "")
+        said = outcome.get(writer.OUTPUT, ())
         return any(doubts.complains(part.get("response")) for message in said for part in message["parts"])
 
     async def told(self, task: Task[Any], body: Callable[[], Awaitable[Any]]) -> Any:

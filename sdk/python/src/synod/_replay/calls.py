@@ -43,6 +43,7 @@ from .steps import (
     Suspended,
     TaskCancelled,
     current,
+    running,
     shortened,
 )
 
@@ -243,6 +244,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         run.task, call, call.seen, has_calls=is_entered, has_answers=stale.listed(call) is not None
     )
     token, began = current.set(scope), time.monotonic()
+    lent = None if running.get() else running.set(run.task)  # The threads of a pool have no context.
     try:
         if call.awaits_cancel:
             await step(run, run.call("step", "(outage)"), type(None), Options())
@@ -294,6 +296,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         fields = _failed(run, scope, call.error, options, tries, left)
     finally:
         current.reset(token)
+        running.reset(lent) if lent else None
         if scope.calls:
             with run.changed:
                 run.drop(run.replay.withdraw_inside(scope))
@@ -493,6 +496,8 @@ async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_ex
             return read(child._result, results.result(run.task.id, record), "result")
         error = ChildFailedError(f"task {record['child']}", record["state"], record.get("reason"))
         run.raised[id(error)] = error, record
+        if record["state"] == "dead":
+            run.dropped.dead[record["name"], record.get("input")] = record
         return error
 
     if not children:

@@ -5,25 +5,30 @@ The other SDKs have the same rules for results and names, and `sdk/judge/doubts.
 
 from __future__ import annotations
 
+import json
 import re
-from typing import Any
+from typing import Any, Literal
 
 from .._values.tagged import attributes
 
 LOST = re.compile(
     r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
-    r"|idempoten|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b",
+    r"|idempoten|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b"
+    r"|(: |\()50[234]\b",
     re.IGNORECASE,
 )
 """Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
 REFUSED = re.compile(
     r"declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor"
-    r"|(http|status|code|error|answered|returned|responded|says)\W{1,3}4\d\d\b",
+    r"|balance|too many|4\d\d client error|(http|status|code|error|answered|returned|responded|says)\W{1,3}4\d\d\b",
     re.IGNORECASE,
 )
 STATUSES = ("status", "status_code", "statusCode", "http_status", "code")
 LOST_STATUSES = {408, 500, 502, 503, 504}
 KNOWN_STATUSES = {*range(200, 205), *range(400, 405), 409, 422, 429, *LOST_STATUSES}
+REASONS = re.compile("error|status|reason|message|cause|code|result|detail", re.IGNORECASE)
+"""Finds the fields that explain a failure."""
+COUNTS_TRIES = re.compile('attempt|retry|retries|"tries|"try', re.IGNORECASE)
 FAILED = {"error", "failed", "failure", "timeout", "unknown"}
 OF_MONEY, OF_ALL = ("refund", "void", "revers"), ("undo", "rollback", "compensat")
 UNDOING = (*OF_MONEY, *OF_ALL, "cancel", "release", "revert")
@@ -56,15 +61,33 @@ def shows_doubt(result: Any) -> bool:
     if isinstance(result, (list, tuple)):
         is_pair = len(result) == 2 and not isinstance(result[1], (int, float))
         return is_pair and (shows_doubt(result[0]) or (isinstance(result[1], str) and shows_doubt(result[1])))
+    return _failure_in(result) == "in doubt"
+
+
+def _failure_in(result: Any) -> Literal["in doubt", "refused"] | None:
+    """Return what the fields of an object report."""
     if not (fields := result if isinstance(result, dict) else attributes(result)):
-        return False
+        return None
     numbers = (_number(fields.get(name)) for name in STATUSES)
-    if status := next((one for one in numbers if one and 400 <= one < 600), None):
-        return status in LOST_STATUSES
+    if code := next((one for one in numbers if one and 400 <= one < 600), None):
+        return "in doubt" if code in LOST_STATUSES else "refused"
     has_failed = fields.get("error") or any(fields.get(name) is False for name in ("ok", "success", "paid"))
-    if not has_failed and not shows_doubt(fields.get("status")):
-        return False
-    return not is_refusal(f"{[fields.get(name) for name in ('error', 'status', 'reason', 'message')]!r:.1000}")
+    if not has_failed and not shows_doubt(status := fields.get("status")) and status != "declined":
+        return None
+    reasons = [said for name, said in fields.items() if REASONS.search(str(name))]
+    return "refused" if is_refusal(f"{reasons!r:.1000}") else "in doubt"
+
+
+def shows_refusal(result: Any) -> bool:
+    """Whether a result reports a refusal, such as `{"status": 402}`."""
+    if result is None or isinstance(result, (int, str, list, tuple)):
+        return _number(result) == 402
+    return _failure_in(result) == "refused"
+
+
+def is_new_round(before: Any, body: Any) -> bool:
+    """Whether a restart with this body begins a new round, unlike one that only counts its tries."""
+    return body != before and not COUNTS_TRIES.search(json.dumps(body, default=repr))
 
 
 def complains(response: Any) -> bool:
@@ -83,7 +106,13 @@ def is_undo(name: str) -> bool:
 
 
 def settles(name: str, missed: str) -> bool:
-    """Whether a step with this name undoes the one that has missed its answer, or looks its outcome up."""
+    """Whether a step with this name undoes the one that has missed its answer, or looks its outcome up.
+
+    One with other numbers in its name is for another item.
+    """
+    mine, theirs = (set(re.findall("[0-9]+", one)) for one in (name, missed))
+    if mine and theirs and mine.isdisjoint(theirs):
+        return False
     own, others = _words(name), _words(missed)
     are_payments = all(any(word.startswith(PAYING) for word in words) for words in (own, others))
     shares = are_payments or any(len(word) > 2 and word in others for word in own)

@@ -7,7 +7,7 @@ import sys
 import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .steps import Call, Scope, StepError
+from .steps import Call, Fields, Scope, StepError
 
 if TYPE_CHECKING:
     from .run import Run
@@ -24,6 +24,8 @@ class Dropped:
         """Threads take its one entry without a lock."""
         self.children: dict[int, tuple[Call, int]] = {}
         """Those that no `gather` has asked for, with the numbers of their spawns."""
+        self.dead: dict[tuple[str, int | None], Fields] = {}
+        """The records of the children whose deaths the function has got, by their names and inputs."""
 
     def watch(self, made: T, name: str, scope: Scope) -> T:
         """Take a coroutine or a hold."""

@@ -280,7 +280,7 @@ class Steps(_Calls):
         It keeps its number, unread signals, exclusive key and budget.
         """
         run = self._own._run
-        loops.check_restart(run)
+        loops.check_restart(run, self._own.body if body is _SAME else body)
         run.check()
         run.last_words.append(
             run.command("restart", **({} if body is _SAME else encoded({"body": sendable(body, "body")})))

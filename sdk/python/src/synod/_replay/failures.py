@@ -9,7 +9,7 @@ import json
 import sys
 from contextlib import suppress
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, NoReturn
 
 from .._values.reason import members
 from .._values.tagged import class_named, name_of, pack, unpack
@@ -18,6 +18,16 @@ from .steps import Fields
 PART_MAX = 10_000
 """The longest message or attribute that is kept, in characters."""
 MEMBERS_MAX = 20
+
+
+class _Part(SimpleNamespace):
+    """The numbers of an attribute such as a response."""
+
+    def __getattr__(self, name: str) -> NoReturn:
+        raise AttributeError(
+            f"the recorded copy of an exception has no `{name}`; "
+            "catch the exception inside of the step, and raise one with plain fields"
+        )
 
 
 def _is_json(value: Any) -> bool:
@@ -47,13 +57,14 @@ def described(error: BaseException) -> Fields:
     with suppress(Exception):
         args = pack(list(error.args), "args")
     is_whole = args is not None and _is_json(args)
+    forwards = hasattr(type(error), "__getattr__")  # Such as that of urllib, which fails without its file.
     failure: Fields = {
         "name": type(error).__name__,
         "message": message,
         "classes": [name_of(kind) for kind in type(error).__mro__[:-2]],
         "args": args if is_whole else [message],
         "fields": fields,
-        "objects": {name: found for name in own.keys() - fields.keys() if (found := _numbers(own[name]))},
+        "objects": {name: found for name in own.keys() - fields.keys() if (found := _numbers(own[name])) or forwards},
         "partial": not is_whole or len(fields) < len(own) or error.__cause__ is not None,
     }
     if (grouped := members(error)) != [error]:
@@ -88,7 +99,7 @@ def _made(kind: Any, failure: Fields) -> Any:
     error = base.__new__(kind, *args)
     with suppress(TypeError):
         base.__init__(error, *args)
-    vars(error).update({name: SimpleNamespace(**own) for name, own in failure["objects"].items()})
+    vars(error).update({name: _Part(**own) for name, own in failure["objects"].items()})
     for name, value in failure["fields"].items():
         base.__setattr__(error, name, value)
     str(error)  # It may need an attribute that is missing.

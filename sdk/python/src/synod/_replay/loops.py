@@ -16,6 +16,7 @@ from typing import Any
 from .._client.repeats import steps_from
 from .._errors import FatalError, Refusal, SynodError
 from .._values.providers import chain
+from .._values.types import sendable
 from . import doubts, nodes, repeats, reruns
 from .records import IN_DOUBT, UNCLEAR, is_marked, is_unclear
 from .run import Run
@@ -33,6 +34,7 @@ FAILED = "has failed", "retry it only with `retries`, and raise `FatalError` for
 RETURNED = "has returned an error", "let it raise instead, and give it `retries`"
 FALSE = "has returned False", RETURNED[1]
 """This begins no round again, because it is also the answer of a step that polls."""
+DIED = "has died in doubt", "let this task fail instead, because its retry continues the child"
 RACED = "has lost a race", "give it a `timeout` and `retries` instead"
 
 
@@ -174,6 +176,8 @@ def note_result(call: Call, function: Any, digest: str | None, result: Any) -> N
         scope.counting.add(name)
     elif name not in scope.counting and doubts.shows_doubt(result):
         _add(Miss(_made(call, function, digest), FALSE if result is False else RETURNED))
+    elif name not in scope.counting and doubts.shows_refusal(result):
+        scope.refused.add(call.key)
 
 
 def note_withdrawal(run: Run, call: Call, function: Any, digest: str | None) -> None:
@@ -214,8 +218,10 @@ def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
 
 def _check_round(run: Run, made: Made, newest: Miss | None) -> None:
     call, misses = made.call, made.call.scope.misses
-    previous = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1))
+    previous = run.records.by_key.get(key := call.key._replace(occurrence=call.key.occurrence - 1))
     if not previous or previous.get("input") != call.input or _is_in_handler(call) or doubts.is_undo(call.key.name):
+        return
+    if key in call.scope.refused or (previous["state"] == "failed" and not is_unclear(previous)):
         return
 
     def is_of_round(miss: Miss) -> bool:
@@ -241,12 +247,15 @@ def _is_in_handler(call: Call) -> bool:
 
 
 def _stop(run: Run, call: Call, miss: Miss) -> None:
-    """End a strict attempt with the failure, so that the next one repeats that step under its own key."""
     assert miss.how
-    text = repeats.text(call.key.name, miss.made.call.key.name, miss.how)
-    if miss.failure and run.is_strict:
+    _end(run, repeats.text(call.key.name, miss.made.call.key.name, miss.how), miss.failure)
+
+
+def _end(run: Run, text: str, failure: Fields | None) -> None:
+    """End a strict attempt with the failure, so that the next one repeats that call under its own key."""
+    if failure and run.is_strict:
         error = SynodError(text)
-        run.raised[id(error)] = error, miss.failure
+        run.raised[id(error)] = error, failure
         run.abort(error)
     else:
         run.warn(text)
@@ -263,28 +272,30 @@ def check_key(run: Run, scope: Scope) -> None:
             repeats.check(run, step.call)
 
 
-def check_restart(run: Run) -> None:
+def check_restart(run: Run, body: Any) -> None:
     misses = (one for own in run.replay.root.misses.copy().values() for one in own)
-    if miss := next((one for one in misses if one.failure and is_unclear(one.failure)), None):
-        name = miss.made.call.key.name
+    miss = next((one for one in misses if one.failure and is_unclear(one.failure)), None)
+    if miss and not doubts.is_new_round(sendable(run.task.body, "body"), sendable(body, "body")):
         run.warn(
-            f"a restart would repeat `{name:.60}` after its failure, with a new idempotency key; give it `retries`"
+            f"a restart would repeat `{miss.made.call.key.name:.60}` after its failure, with a new idempotency key; "
+            "give it `retries`; if the next round is a new one, give it another body"
         )
 
 
 async def check_spawn(run: Run, call: Call) -> None:
-    """Look whether a child takes the place of one that has died of a lost answer."""
-    dead = run.records.by_key.get(call.key._replace(occurrence=call.key.occurrence - 1), {})
-    if dead.get("state") != "dead" or dead.get("input", call.input) != call.input or call.key in run.records.by_key:
+    """Look whether a child takes the place of one that has died of a lost answer, or that somebody has retried."""
+    dead = run.dropped.dead.pop((call.key.name, call.input), None)
+    if not dead or call.key in run.records.by_key:
         return
-    steps: list[Fields] = []
-    with suppress(Refusal):  # The child is deleted, or its queue is not for this token.
+    try:
+        state = (await run.blocking(lambda: run.task._client.queue.show(dead["child"]))).state
         steps = (await run.blocking(lambda: run.read(task=dead["child"])))[0]
+    except Refusal:  # The child is deleted, or its queue is not for this token.
+        return
     done = [one["name"] for one in steps if one["state"] == "done"]
-    if any(is_marked(one) and not any(doubts.settles(name, one["name"]) for name in done) for one in steps):
-        advice = f"continue the old one with `synod queue retry {dead['child']}`"
-        run.warn(repeats.text(call.key.name, call.key.name, ("has died of a lost answer", advice)))
-        run.check()
+    is_open = any(is_marked(one) and not any(doubts.settles(name, one["name"]) for name in done) for one in steps)
+    if is_open or state != "dead":
+        _end(run, repeats.text(call.key.name, call.key.name, DIED), dead)
 
 
 def undoing(run: Run, call: Call) -> Key | None:

@@ -154,6 +154,8 @@ class Scope:
     """The failure among them that no step has followed yet."""
     counting: set[str] = field(default_factory=set)
     """The names of its steps that return amounts or ids."""
+    refused: set[Key] = field(default_factory=set)
+    """Its steps whose results report a refusal."""
     has_failed_undo: bool = False
     """Whether a step in it has followed the cancel, and has failed."""
     tool_at: int = 0

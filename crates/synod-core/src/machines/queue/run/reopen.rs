@@ -12,6 +12,7 @@
 //!
 //! A failed child and the last try of a step with retries are reopened only after `queue retry`.
 //! If such a failure is followed in a saga, that takes `force`. A saga is known by the retries of the step, or by a grace period.
+//! For a strict task, `force` reopens only the failures that have ended it: a fallback may have replaced the others.
 
 use super::super::*;
 use crate::rules::Rules;
@@ -153,6 +154,16 @@ impl Queues {
     /// Lets the retry that follows go past the failures of a saga.
     pub(in super::super) fn reopen_by_force(&mut self, task: Serial, rules: Rules) {
         self.unseal(task);
+        if let Course { has_given_up: true, is_strict: true, escaped, .. } = self.course(task)
+            && rules.forces_strict_tasks()
+        {
+            let mut failures = self.failures(task, "", true, rules);
+            let escaped = with_causes(&failures, escaped);
+            failures.retain(|failure| failure.is_in(&escaped));
+            // They get no advice to become strict.
+            failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
+            self.reopen_all(task, &failures);
+        }
         self.with_course(task, |course| course.has_given_up = false);
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
             let failures = self.failures(task, "", false, rules);
@@ -237,9 +248,16 @@ impl Queues {
             let (name, followers) = self.followers(task, stays.number);
             let is_advised = !(stays.needs_operator && rules.knows_last_tries());
             let advice = if is_advised { "give such steps `retries`, and " } else { "" };
-            self.warn(task, &format!(
-                "the failure of `{name}` stays, because {followers} followed it; {advice}run this task again with `synod queue retry {task} --from STEP`"
-            ));
+            let again = match rules.forces_strict_tasks() {
+                true => format!(
+                    "if that has undone nothing, try it again with `synod queue retry {task} --force`"
+                ),
+                false => format!("run this task again with `synod queue retry {task} --from STEP`"),
+            };
+            self.warn(
+                task,
+                &format!("the failure of `{name}` stays, because {followers} followed it; {advice}{again}"),
+            );
             return Sequel::Fatal;
         }
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && it.is_in(&escaped)) {

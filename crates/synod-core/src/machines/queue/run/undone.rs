@@ -23,7 +23,7 @@ impl Queues {
         let Course { has_given_up, is_strict, .. } = self.course(task);
         // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
         match (has_given_up && retry.from.is_none(), is_strict, retry.force) {
-            (true, true, true) => Err(conflict(format!(
+            (true, true, true) if !rules.forces_strict_tasks() => Err(conflict(format!(
                 "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`; {NEW_KEYS}"
             ))),
             (true, false, false) => Err(conflict(format!(
@@ -126,6 +126,12 @@ impl Queues {
         let is_cancelling = self.is_cancelling(task);
         if let Some(parent) = self.left_behind_by(task, rules) {
             return format!("its parent has gone on without it; see `synod why {parent}`");
+        }
+        if self.has_given_up(task) && rules.forces_strict_tasks() {
+            return format!(
+                "if it has undone nothing, {}, which keeps all keys; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
+                plain(" --force")
+            );
         }
         match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {
             true => format!("{}, from the first step that it has undone; {NEW_KEYS}", plain(" --from STEP")),

@@ -137,7 +137,8 @@ impl Step<'_> {
             false => has_key && doubts::shows_doubt(&output(&previous)),
         };
         let own = has_doubt.then_some((name, previous.order.filter(|_| is_failed)));
-        let open = still_open(own, &calls[at + 1..], &failures).filter(|_| has_doubt || has_key);
+        let has_paid = has_key && !is_failed && !doubts::shows_refusal(&output(&previous));
+        let open = still_open(own, &calls[at + 1..], &failures).filter(|_| has_doubt || has_paid);
         let Some((missed, cause)) = open else { return Ok(()) };
         let (what, advice) = match cause {
             Some(_) => ("has failed", "retry it only with `--retries`"),
