@@ -18,6 +18,8 @@ const OF_MONEY: &str = "refund void revers";
 const OF_ALL: &str = "undo rollback compensat";
 const PAYING: &str = "pay charg debit bill";
 const LOOKING: [&str; 6] = ["look", "lookup", "find", "check", "verify", "reconcile"];
+/// The other words in the name of a lookup. A further one, as in `check debit mandate`, names another subject.
+const OUTCOMES: [&str; 6] = ["status", "state", "result", "outcome", "the", "for"];
 
 fn has_any(text: &str, parts: &str) -> bool {
     parts.split(' ').any(|part| text.contains(part))
@@ -137,6 +139,10 @@ pub fn settles(name: &str, missed: &str) -> bool {
         || says(&own, PAYING) && says(&others, PAYING);
     let looks_up = |words: &[String]| words.iter().any(|word| LOOKING.contains(&&**word));
     let is_general = says(&own, OF_MONEY) || own.len() == 1 && says(&own, OF_ALL);
+    let is_about_it = |word: &String| {
+        let is_plain = word.len() < 3 || LOOKING.contains(&&**word) || OUTCOMES.contains(&&**word);
+        is_plain || others.contains(word) || says(std::slice::from_ref(word), PAYING)
+    };
     is_undo(name) && !is_undo(missed) && (is_general || shares)
-        || looks_up(&own) && !looks_up(&others) && shares
+        || looks_up(&own) && !looks_up(&others) && shares && own.iter().all(is_about_it)
 }

@@ -979,3 +979,30 @@ def test_a_step_on_a_thread_of_a_pool_knows_its_task(client: Client) -> None:
 
     with working(client, handle, strict=True):
         assert ended(client, client.queue.push("work").task).result == [True] * 3
+
+
+def test_a_forced_step_may_keep_its_place_under_a_semaphore(client: Client) -> None:
+    calls, ends = list[int](), itertools.count()
+
+    async def handle(task: synod.AsyncTask) -> None:
+        places, has_last_begun = asyncio.Semaphore(2), asyncio.Event()
+
+        async def debit(item: int) -> None:
+            calls.append(item)
+            fail() if len(calls) == 1 else None
+            has_last_begun.set() if item == 3 else None
+            await has_last_begun.wait() if item == 1 else None
+
+        async def bill(item: int) -> None:
+            async with places:
+                await task.step(f"debit {item}", debit, item)
+
+        for error in filter(None, await asyncio.gather(*map(bill, range(4)), return_exceptions=True)):
+            raise error
+        fail() if next(ends) == 0 else None  # The replay after this has no reopened step.
+
+    with working(client, handle, strict=True):
+        task = client.queue.push("work").task
+        assert ended(client, task).state == "dead"
+        client.queue.retry(task, force=True)
+        assert (ended(client, task).state, calls) == ("done", [0, 1, 2, 3, 0])

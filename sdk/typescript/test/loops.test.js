@@ -271,3 +271,26 @@ test("a retry continues a child that its parent would replace", async (context) 
     assert.deepEqual([(await ended(synod, task)).state, new Set(keys).size], ["done", 1]);
   }
 });
+
+test("a forced step may keep its place in a pool", async (context) => {
+  const { synod } = connect();
+  const calls = /** @type {number[]} */ ([]);
+  working(context, synod, async (task) => {
+    const [items, errors, last] = [[0, 1, 2, 3], /** @type {Error[]} */ ([]), new EventTarget()];
+    const debit = async (/** @type {number} */ item) => {
+      if (calls.push(item) === 1) throw new Error("busy");
+      if (item === 1) await once(last, "begun");
+      if (item === 3) last.dispatchEvent(new Event("begun"));
+    };
+    const bill = async () => {
+      for (let item; (item = items.shift()) !== undefined; )
+        await task.step(`debit ${item}`, debit.bind(null, item)).catch((/** @type {Error} */ error) => errors.push(error));
+    };
+    await Promise.all([bill(), bill()]);
+    if (errors[0]) throw errors[0];
+  }, { strict: true });
+  const { task } = await synod.queue.push("work", null);
+  assert.equal((await ended(synod, task)).state, "dead");
+  await synod.queue.retry(task, { force: true });
+  assert.deepEqual([(await ended(synod, task)).state, calls], ["done", [0, 1, 2, 3, 0]]);
+});

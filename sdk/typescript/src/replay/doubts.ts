@@ -18,6 +18,8 @@ const OF_ALL = /^(undo|rollback|compensat)/;
 const OF_ONE = /^(cancel|release|revert)/;
 const PAYING = /^(pay|charg|debit|bill)/;
 const LOOKING = /^(look|lookup|find|check|verify|reconcile)$/;
+/** The other words in the name of a lookup. A further one, as in `check debit mandate`, names another subject. */
+const OUTCOMES = /^(status|state|result|outcome|the|for)$/;
 const COMPLAINT = /error|fail|could.?n.t|unable|try again|unavailable|timeout|timed.out|gateway/i;
 
 /** Whether a text says that a service has answered with a no. */
@@ -90,7 +92,9 @@ export function settles(name: string, missed: string): boolean {
     (has(own, PAYING) && has(others, PAYING)) || own.some((word) => word.length > 2 && others.includes(word));
   const isGeneral = has(own, OF_MONEY) || (own.length === 1 && has(own, OF_ALL));
   if (isUndo(name) && !isUndo(missed) && (isGeneral || shares)) return true;
-  return shares && has(own, LOOKING) && !has(others, LOOKING);
+  const isAboutIt = (word: string): boolean =>
+    word.length < 3 || others.includes(word) || [LOOKING, OUTCOMES, PAYING].some((kind) => kind.test(word));
+  return shares && own.every(isAboutIt) && has(own, LOOKING) && !has(others, LOOKING);
 }
 
 export const maySettle = (name: string): boolean => isUndo(name) || words(name).some((word) => LOOKING.test(word));

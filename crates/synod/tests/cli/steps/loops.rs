@@ -315,7 +315,7 @@ fn a_refused_payment_is_repeated_although_another_step_has_failed() {
     drain_with(
         house,
         &["--strict"],
-        &format!("for n in 1 2; do {debit}; synod step read -- false $n; done; true"),
+        &format!("for n in 1 2; do {debit} || synod step read -- false $n || true; done"),
     );
     assert_eq!((end_of(house, &in_shell), house.lines("keys").len()), (("done".into(), false), 2));
 }
@@ -356,4 +356,38 @@ fn force_repeats_only_the_failed_item_of_a_strict_batch() {
     for keys in [books.lock().unwrap().clone(), house.lines("keys")] {
         assert_eq!((keys.len(), &keys[1]), (4, &keys[3]));
     }
+}
+
+#[test]
+fn a_forced_step_may_keep_its_place_under_a_semaphore() {
+    let (house, calls) = (&House::open(), &Mutex::new(Vec::new()));
+    let (space, task) = (house.space().agent("heron"), push(house));
+    let (places, last) = (&tokio::sync::Semaphore::new(2), &tokio::sync::Notify::new());
+    let debit = |item: u32| async move {
+        calls.lock().unwrap().push(item);
+        match item {
+            0 if calls.lock().unwrap().len() <= 2 => return Err(Failure::new("busy")),
+            1 => last.notified().await,
+            3 => last.notify_one(),
+            _ => {}
+        }
+        Ok(())
+    };
+    let function = |run: Run| async move {
+        let run = &run;
+        let bill = |item: u32| async move {
+            let _place = places.acquire().await;
+            run.step(&format!("debit {item}"), |_| debit(item)).await
+        };
+        tokio::join!(biased; bill(0), bill(1), bill(2), bill(3)).0
+    };
+    for state in ["dead", "done"] {
+        block(async {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().pop().unwrap();
+            space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
+        });
+        assert_eq!(end_of(house, &task).0, state);
+        house.ask(&format!("queue retry {task} --force"));
+    }
+    assert_eq!(*calls.lock().unwrap(), [0, 1, 2, 3, 0]);
 }

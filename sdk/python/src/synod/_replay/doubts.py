@@ -34,6 +34,8 @@ OF_MONEY, OF_ALL = ("refund", "void", "revers"), ("undo", "rollback", "compensat
 UNDOING = (*OF_MONEY, *OF_ALL, "cancel", "release", "revert")
 PAYING = ("pay", "charg", "debit", "bill")
 LOOKING = {"look", "lookup", "find", "check", "verify", "reconcile"}
+OUTCOMES = {"status", "state", "result", "outcome", "the", "for"}
+"""The other words in the name of a lookup. A further one, as in `check debit mandate`, names another subject."""
 COMPLAINT = re.compile(r"error|fail|could.?n.t|unable|try again|unavailable|timeout|timed.out|gateway", re.IGNORECASE)
 
 
@@ -119,7 +121,10 @@ def settles(name: str, missed: str) -> bool:
     is_general = any(word.startswith(OF_MONEY) for word in own) or (len(own) == 1 and own[0].startswith(OF_ALL))
     if is_undo(name) and not is_undo(missed) and (is_general or shares):
         return True
-    return shares and not LOOKING.isdisjoint(own) and LOOKING.isdisjoint(others)
+    is_about_it = all(
+        len(word) < 3 or word in {*others, *LOOKING, *OUTCOMES} or word.startswith(PAYING) for word in own
+    )
+    return shares and is_about_it and not LOOKING.isdisjoint(own) and LOOKING.isdisjoint(others)
 
 
 def may_settle(name: str) -> bool:

@@ -87,7 +87,7 @@ class Run:
         """The newest outcome of earlier runs, if the last one may have ended inside of a step."""
         if claimed.attempt > 1:
             self.records.expect_last_version()
-        self.replay = Replay(task, self.records, is_ordered=self.is_ordered)
+        self.replay = Replay(task, self.records, about.get("warnings", ()), is_ordered=self.is_ordered)
         self.between = Between(self.replay)
         self.output = Output(self._emit, claimed.emitted or 0)
         self.changed = threading.Condition()

@@ -186,6 +186,7 @@ impl Queues {
             } else {
                 "; give the step `retries`, or make the worker `strict`"
             };
+            // The SDKs look for these words.
             self.warn(
                 task,
                 &format!("`{name}` is tried again, although {followers} followed its failure{advice}"),
