@@ -3,6 +3,7 @@
 //! The other SDKs have the same rules, and `sdk/judge/doubts.json` has the cases for all of them.
 
 use serde_json::Value;
+use synod_values::steps::LOST_ANSWER;
 
 /// The name of the record which says that a compensation has followed a failure, and has failed too.
 pub const UNDOING: &str = "(undoing)";
@@ -25,9 +26,11 @@ fn has_any(text: &str, parts: &str) -> bool {
     parts.split(' ').any(|part| text.contains(part))
 }
 
-/// The warning for a task that ends well although this step may have had its effect.
-pub fn lost_answer(name: &str) -> String {
-    format!("`{name:.60}` may have lost only its answer; check whether it had its effect")
+/// The warning for a task that ends well although these steps may have had their effects.
+pub fn lost_answers(names: &[&str]) -> Option<String> {
+    let (name, others) = names.split_first()?;
+    let more = if others.is_empty() { String::new() } else { format!(", and so may {} more", others.len()) };
+    Some(format!("`{name:.60}` {LOST_ANSWER}{more}; check whether it had its effect"))
 }
 
 /// Whether a text says that a service has answered with a no.

@@ -305,4 +305,9 @@ impl Rules {
     pub fn forces_strict_tasks(self) -> bool {
         self.0 >= 28
     }
+
+    /// A restart keeps the warnings about lost answers.
+    pub fn keeps_doubts(self) -> bool {
+        self.0 >= 28
+    }
 }

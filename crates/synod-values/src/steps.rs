@@ -1,5 +1,10 @@
 //! The paths, names and idempotency keys of steps. Every SDK computes the same.
 
+/// Words of the node's warning that it has reopened a failure which calls had followed. No replay can follow all records then.
+pub const REOPENED: &str = "is tried again, although";
+/// Words of a worker's warning about a step that may have had its effect.
+pub const LOST_ANSWER: &str = "may have lost only its answer";
+
 /// The path of a step, such as `agent#1/tool#2`, which the steps inside of it send as `inside`.
 pub fn path(inside: Option<&str>, name: &str, occurrence: u64) -> String {
     let name = name.replace('%', "%25").replace('/', "%2F");

@@ -623,9 +623,9 @@ def test_the_retry_of_a_parent_keeps_the_compensation_of_its_child(client: Clien
         ended(client, task := client.queue.push("work").task)
         client.queue.retry(task)
         assert (ended(client, task).state, next(tries)) == ("dead", 1)
-    if strict:
-        with pytest.raises(synod.ConflictError, match="is strict"):
-            client.queue.retry(next(one.child for one in client.queue.steps(task)), force=True)
+        client.queue.retry(child := next(one.child for one in client.queue.steps(task)), force=True)
+        assert (ended(client, child).state, next(tries)) == ("done", 3)
+    assert "although `refund` followed" in " ".join(client.queue.why(child).because)
 
 
 @both
@@ -1006,3 +1006,45 @@ def test_a_forced_step_may_keep_its_place_under_a_semaphore(client: Client) -> N
         assert ended(client, task).state == "dead"
         client.queue.retry(task, force=True)
         assert (ended(client, task).state, calls) == ("done", [0, 1, 2, 3, 0])
+
+
+@both
+def test_a_forced_task_may_take_another_way_and_is_not_rewound_past_its_payment(client: Client, form: Form) -> None:
+    books = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        errors = list[OSError]()
+        for item in range(2):
+            try:
+                await wait(task.step(f"pay {item}", lambda: books.append("pay") or books[1:] or fail()))
+                await wait(task.step(f"slip {item}", books.append, "slip"))
+            except OSError as error:
+                errors.append(error)
+                await wait(task.step("notify", books.append, "notify"))
+        await wait(task.step("report", str, len(errors)))
+        for error in errors:
+            raise error
+
+    with working(client, form(handle), strict=True):
+        ended(client, task := client.queue.push("work").task)
+        client.queue.retry(task, force=True)
+        assert (ended(client, task).state, books) == ("done", ["pay", "notify", "pay", "slip", "pay", "slip"])
+    said = " ".join(client.queue.why(task).because)
+    assert ("`report` keeps its record" in said, "--force" in said) == (True, False)
+    with pytest.raises(synod.ConflictError, match="out of its turn"):
+        client.queue.retry(task, from_="report")
+
+
+def test_the_warning_about_lost_answers_counts_them_and_outlasts_a_restart(client: Client) -> None:
+    def handle(task: Task) -> None:
+        def lose() -> None:
+            raise ConnectionError(task.step_key)
+
+        for item in range(3 * (task.body == "May")):
+            with suppress(OSError):
+                task.step(f"pay {item}", lose)
+        task.restart("June") if task.body == "May" else None
+
+    with working(client, handle, strict=True):
+        ended(client, task := client.queue.push("work", "May").task)
+    assert "`pay 0` may have lost only its answer, and so may 2 more" in " ".join(client.queue.why(task).because)

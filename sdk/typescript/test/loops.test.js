@@ -225,10 +225,12 @@ test("a refused payment is repeated although another step has failed, and a new 
       await task.step("debit", debit).catch(() => null);
       await task.step("read", () => Promise.reject(new Error("down"))).catch(() => null);
     }
-    await task.step("receipt", ({ key }) => Promise.reject(new Error(`socket hang up: ${key.length}`))).catch(() => null);
+    await task.step(`receipt ${String(task.body)}`, ({ key }) => Promise.reject(new Error(`socket hang up: ${key.length}`))).catch(() => null);
     if (task.body === "May") await task.restart("June");
   }, { strict: true });
-  assert.deepEqual([(await ended(synod, (await synod.queue.push("work", "May")).task)).state, keys.size], ["done", 6]);
+  const { task } = await synod.queue.push("work", "May");
+  assert.deepEqual([(await ended(synod, task)).state, keys.size], ["done", 6]);
+  assert.match((await synod.queue.why(task)).because.join(), /`receipt May` may have lost only its answer/);
 });
 
 test("force repeats only the failed item of a strict batch", async (context) => {
@@ -237,7 +239,8 @@ test("force repeats only the failed item of a strict batch", async (context) => 
   working(context, synod, async (task) => {
     const errors = /** @type {Error[]} */ ([]);
     for (let item = 0; item < 3; item++)
-      await task.step(`debit ${item}`, ({ key }) => (keys.push(key) === 2 ? Promise.reject(new Error("busy")) : null)).catch((/** @type {Error} */ error) => errors.push(error));
+      await task.step(`debit ${item}`, ({ key }) => (keys.push(key) === 2 ? Promise.reject(new Error("busy")) : null))
+        .then(() => task.step(`slip ${item}`, () => null), (/** @type {Error} */ error) => errors.push(error));
     if (errors[0]) throw errors[0];
   }, { strict: true });
   const { task } = await synod.queue.push("work", null);

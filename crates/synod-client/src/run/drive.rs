@@ -220,9 +220,10 @@ impl Run {
             if grant["steps"].is_null() { Default::default() } else { self.read(None, None).await? };
         self.with(|state| {
             state.skipped = grant["emitted"].as_u64().unwrap_or(0);
-            state.replay.is_checked = self.options.is_strict || about.warnings.is_empty();
-            state.replay.is_reordered =
-                about.warnings.iter().any(|it| it.contains("is tried again, although"));
+            state.replay.is_checked = match self.options.is_strict {
+                true => !about.warnings.iter().any(|it| it.contains(synod_values::steps::REOPENED)),
+                false => about.warnings.iter().all(|it| it.contains(synod_values::steps::LOST_ANSWER)),
+            };
             state.replay.begin(records);
             let may_undo = self.options.cancel_grace.is_some() && state.replay.cancel.is_none();
             state.resumed_at = may_undo.then_some(state.replay.highest);

@@ -179,15 +179,17 @@ impl Run {
     pub(super) fn note_lost_answer(&self) {
         self.with(|state| {
             let is_open = |it: &&StepsStep| it.order.is_some_and(|order| state.doubtful.contains(&order));
-            let record = state.replay.records.values().filter(is_open).min_by_key(|it| it.order);
-            state.warning = state.warning.take().or(record.map(|it| doubts::lost_answer(&it.name)));
+            let mut records: Vec<_> = state.replay.records.values().filter(is_open).collect();
+            records.sort_by_key(|it| it.order);
+            let names: Vec<&str> = records.iter().map(|it| &*it.name).collect();
+            state.warning = state.warning.take().or(doubts::lost_answers(&names));
         });
     }
 
     /// Stops a restart that would give a step in doubt a new key.
     pub(super) async fn check_restart(&self, body: Option<&Value>) {
         if body.is_some_and(|body| doubts::is_new_round(self.task.body(), body)) {
-            return;
+            return self.note_lost_answer();
         }
         let is_open = |it: &&Miss| matches!(it.how, Missed::Failure(_)) && !it.is_cancel();
         if let Some(miss) =

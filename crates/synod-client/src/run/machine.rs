@@ -144,8 +144,6 @@ pub struct Replay {
     pub versions: HashMap<String, u64>,
     /// Whether a departure from the records is still reported.
     pub is_checked: bool,
-    /// Whether a failure was reopened after calls had followed it. Recorded calls may then come in another order, as under a semaphore.
-    pub is_reordered: bool,
     /// For each scope, the records of earlier runs that no call has asked for, by number.
     unclaimed: HashMap<Option<String>, BTreeMap<u64, Key>>,
     /// The paths of the steps in which earlier runs have recorded calls.
@@ -366,10 +364,8 @@ impl Replay {
     fn skipped(&self, Call { key, place, .. }: &Call) -> Option<Next> {
         let (number, oldest) =
             self.unclaimed(&key.inside).filter(|_| self.is_checked && !key.name.starts_with('('))?;
-        let is_later = self
-            .records
-            .get(key)
-            .map_or(self.pending.contains(place), |own| !self.is_reordered && own.number > Some(*number));
+        let is_later =
+            self.records.get(key).map_or(self.pending.contains(place), |own| own.number > Some(*number));
         is_later.then(|| Next::Skipped(key.name.clone(), oldest.clone()))
     }
 

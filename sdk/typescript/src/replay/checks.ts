@@ -49,10 +49,13 @@ export class Checks {
 
   constructor(private readonly run: Run) {}
 
-  /** Takes the newest warning and the records of earlier runs. */
-  begin(warning: string | undefined, records: Shown[]): void {
+  /** Takes the warnings and the records of earlier runs. */
+  begin(warnings: string[], records: Shown[]): void {
     const { task, terms } = this.run;
-    this.areOn = Boolean(terms.strict) || !warning || HARMLESS.test(warning);
+    const warning = warnings.at(-1);
+    // The node has reopened a failure that calls had followed. No replay can follow all records then.
+    const isReopened = warnings.some((one) => one.includes("is tried again, although"));
+    this.areOn = !isReopened && (Boolean(terms.strict) || !warning || HARMLESS.test(warning));
     if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
   }
 
@@ -202,6 +205,12 @@ export class Checks {
     this.run.abort(new FatalError(`the question changed in ${count} runs in a row: ${change}; ${ADVICE}`));
   }
 
+  noteLostAnswers(): void {
+    const doubted = [...this.run.replay.records.byId.values()].filter((one) => one.state === "failed" && isMarked(one));
+    const more = doubted.length > 1 ? `, and so may ${doubted.length - 1} more` : "";
+    if (doubted[0]) this.note(lostAnswer(doubted[0]).replace("; check", `${more}; check`));
+  }
+
   /** Reports what a handler leaves unfinished. Without an outcome in between, it has not lost a race. */
   leaves(): void {
     const { calls, seen } = this.run.replay.root;
@@ -229,8 +238,7 @@ export class Checks {
             "calls were made again, although answers are recorded; their input has changed: wrap all tools in `step`, and take the time of a prompt from `task.now`",
           );
     }
-    const doubted = [...replay.records.byId.values()].find((record) => record.state === "failed" && isMarked(record));
-    if (doubted) this.note(lostAnswer(doubted));
+    this.noteLostAnswers();
     const hold = [...replay.waits].find(
       ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,
     );

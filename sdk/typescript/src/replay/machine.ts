@@ -45,8 +45,6 @@ export class Replay {
   readonly records = new Records();
   /** Whether the adapter makes calls. The branches of a framework await more than calls. */
   isAdapted = false;
-  /** Whether a failure was reopened after calls had followed it. Recorded calls may then come in another order, as under a semaphore. */
-  isReordered = false;
   /** Its open calls. */
   readonly adapted = new Set<Call>();
   readonly root = new Scope();
@@ -181,7 +179,7 @@ export class Replay {
     const own = oldest && this.records.byId.get(call.id);
     // Other calls cannot wait for the branch of an agent, which may take any time.
     if (this.isAdapted && (own || this.adapted.size > Number(this.adapted.has(call)))) return undefined;
-    return (own ? !this.isReordered && oldest.number! < (own.number ?? 0) : !this.ready.has(call)) ? oldest : undefined;
+    return (own ? oldest.number! < (own.number ?? 0) : !this.ready.has(call)) ? oldest : undefined;
   }
 
   /** Whether a step or a spawn is at work. A step that only awaits the calls inside of it is not. */

@@ -119,8 +119,7 @@ export class Run {
     const [records, about] = this.claimed.steps ? await this.read() : [[]];
     this.replay.records.begin(records, this.claimed.attempt > 1);
     task.questions.addSteps(records);
-    this.replay.isReordered = about?.warnings?.some((one) => one.includes("is tried again, although")) ?? false;
-    this.checks.begin(about?.warnings?.at(-1), records);
+    this.checks.begin(about?.warnings ?? [], records);
     if (cancelGraceMs && cancelGraceMs !== about?.cancelGraceMs)
       await task.holder.queue.annotate(task.id, task.fence, { cancelGraceMs, renews: true });
   }

@@ -318,6 +318,7 @@ export class Task<Body = Payload> extends Held<Body> {
     const text = `a restart would repeat \`${doubted}\` after its failure, with a new idempotency key; give it \`retries\`; if the next round is a new one, give it another body`;
     if (doubted && this.terms.strict) return this.run.fail(new FatalError(text));
     if (doubted) this.run.checks.note(text);
+    else if (missed) this.run.checks.noteLostAnswers();
     return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));
   }
 

@@ -284,7 +284,16 @@ impl Step<'_> {
         if recorded.and_then(|it| it.input).is_none_or(|known| known == input) {
             return Ok(());
         }
-        let Step { kind, name, .. } = *self;
+        let Step { task, kind, name, .. } = *self;
+        let about = self
+            .space
+            .send(&queue::Steps { task, brief: true, limit: Some(1), ..Default::default() })
+            .await?;
+        if about.warnings.iter().any(|it| it.contains(steps::REOPENED)) {
+            return self
+                .warn(format!("`{name:.60}` keeps its record, although it now has another input"))
+                .await;
+        }
         let text = format!(
             "the {kind} `{name}` was recorded with another input; code between steps must be deterministic"
         );

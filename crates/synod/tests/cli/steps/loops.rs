@@ -332,7 +332,10 @@ fn force_repeats_only_the_failed_item_of_a_strict_batch() {
                 books.lock().unwrap().push(key);
                 if books.lock().unwrap().len() == 2 { Err(Failure::new("busy")) } else { Ok(()) }
             };
-            outcome = outcome.and(run.step(&format!("debit {item}"), debit).await);
+            match run.step(&format!("debit {item}"), debit).await {
+                Ok(()) => run.step(&format!("slip {item}"), |_| async { Ok(()) }).await?,
+                failed => outcome = failed,
+            }
         }
         outcome
     };
@@ -350,7 +353,8 @@ fn force_repeats_only_the_failed_item_of_a_strict_batch() {
         });
     });
     let script = r#"status=0; for n in 0 1 2; do
-        synod step "debit $n" -- sh -c 'echo $SYNOD_STEP_KEY >> keys; [ $(wc -l < keys) != 2 ]' || status=$?
+        synod step "debit $n" -- sh -c 'echo $SYNOD_STEP_KEY >> keys; [ $(wc -l < keys) != 2 ]' &&
+            synod step "slip $n" -- true || status=$?
         done; exit $status"#;
     recover(&push(house), &|| drop(drain_with(house, &["--strict"], script)));
     for keys in [books.lock().unwrap().clone(), house.lines("keys")] {

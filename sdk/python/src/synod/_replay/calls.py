@@ -22,7 +22,7 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, keys, loops, questions, reruns, results, stale, timeouts
+from . import failures, keys, loops, questions, reruns, results, stale, timeouts, warned
 from .machine import Phase
 from .nodes import owner_key
 from .records import CANCEL, OWN, key_of
@@ -94,6 +94,8 @@ async def _outcome(run: Run, call: Call) -> Fields:
         and record.get("input", call.input) != call.input
         and not run.replay.is_adapted
     ):
+        if warned.is_reopened(run._earlier_warnings):
+            run._note(f"`{call.key.name:.60}` keeps its record, although it now has another input")
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
         run.check()
     return record

@@ -17,7 +17,7 @@ from .._client.repeats import steps_from
 from .._errors import FatalError, Refusal, SynodError
 from .._values.providers import chain
 from .._values.types import sendable
-from . import doubts, nodes, repeats, reruns
+from . import doubts, nodes, repeats, reruns, warned
 from .records import IN_DOUBT, UNCLEAR, is_marked, is_unclear
 from .run import Run
 from .steps import LOST_ANSWER, Call, Fields, Key, Made, Miss, Scope, checksum, data_of
@@ -280,6 +280,8 @@ def check_restart(run: Run, body: Any) -> None:
             f"a restart would repeat `{miss.made.call.key.name:.60}` after its failure, with a new idempotency key; "
             "give it `retries`; if the next round is a new one, give it another body"
         )
+    elif miss:
+        warned.note_lost_answers(run)
 
 
 async def check_spawn(run: Run, call: Call) -> None:

@@ -18,8 +18,6 @@ from .records import CANCEL, CHECKPOINT, Outcome, Records, key_of
 from .steps import Call, Fields, Key, Scope, Stage
 from .turns import Turns
 
-REOPENED = "is tried again, although"
-"""Finds the node's warning that it has reopened a failure which calls had followed."""
 CHILDREN_MAX = 10_000
 """The most children in one `suspend`. The others are sent when these have ended."""
 
@@ -58,7 +56,7 @@ def is_acted_on(record: Fields) -> bool:
 class Replay:
     """The calls of one run."""
 
-    def __init__(self, task: object, records: Records, warnings: Iterable[str] = (), *, is_ordered: bool) -> None:
+    def __init__(self, task: object, records: Records, *, is_ordered: bool) -> None:
         self.records, self.root = records, Scope(task, has_calls=True)
         self.phase, self.is_over = Phase.RUNNING, False
         self.fresh: dict[Call, None] = {}
@@ -77,8 +75,6 @@ class Replay:
         """How many agents of adapters are running, without their sub-agents."""
         self.coming: set[int] = set()
         """The recorded ends of running graphs. Later outcomes wait for them."""
-        self._is_reordered = any(REOPENED in warning for warning in warnings)
-        """Under a semaphore, for example, recorded calls may then come in another order."""
         self._is_ordered, self._places = is_ordered, itertools.count(1)
         self._lowest: list[tuple[int, int, Call]] = []
 
@@ -240,8 +236,7 @@ class Replay:
             return None
         if own is None:
             return oldest if is_new and call.key.kind != "gather" else None
-        is_later = oldest["number"] < own.get("number", 0) and not self._is_reordered
-        return oldest if is_later and not call.key.is_bookkeeping else None
+        return oldest if oldest["number"] < own.get("number", 0) and not call.key.is_bookkeeping else None
 
     def allows(self, call: Call | None) -> bool:
         """Whether a step may begin in this phase."""

@@ -189,11 +189,12 @@ class Records:
     def all_unclaimed(self, path: str) -> list[tuple[Key, Fields]]:
         return list(self._unclaimed.get(path, {}).items())
 
-    def doubted(self, got: Iterable[Fields]) -> Fields | None:
-        """Return the oldest failure in doubt that no try has replaced. `got` has those that a framework may repeat."""
+    def doubted(self, got: Iterable[Fields]) -> list[Fields]:
+        """Return the failures in doubt that no try has replaced. `got` has those that a framework may repeat."""
         failures = (one for one in (*self.by_key.copy().values(), *got) if is_marked(one))
-        left = (one for one in failures if is_marked(self.by_key.get(key_of(one), one)))
-        return min(left, key=lambda one: one["order"], default=None)
+        left = {key_of(one): one for one in failures if is_marked(self.by_key.get(key_of(one), one))}
+        around = {key.inside for key in left}
+        return sorted((one for key, one in left.items() if key.path not in around), key=lambda one: one["order"])
 
     def abandoned(self) -> list[Fields]:
         """Return the failed steps that were reopened, and not tried again."""

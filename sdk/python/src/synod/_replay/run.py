@@ -7,7 +7,6 @@ A task makes its run when it has records or makes its first call, so plain tasks
 from __future__ import annotations
 
 import functools
-import re
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -26,7 +25,7 @@ from .._values.json import encode
 from .._values.providers import chain, is_bad_reply, verdict
 from .._values.reason import members
 from ..verbs.errors import StaleError
-from . import cleanups, questions
+from . import cleanups, questions, warned
 from .between import Between
 from .dropped import Dropped
 from .keys import Block, Keys, timeout_of
@@ -34,7 +33,7 @@ from .machine import Need, Phase, Replay
 from .output import Output
 from .records import CANCEL, CHECKPOINT, Records, repetition_of
 from .results import BODY_MAX, advice, from_blob, in_blob
-from .steps import LOST_ANSWER, NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
+from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
 from .turns import Turns
 
 if TYPE_CHECKING:
@@ -45,8 +44,6 @@ T = TypeVar("T")
 PAGE = 1_000
 """Steps in one request, and the most causes of a failure."""
 WARNINGS_MAX = 5
-HARMLESS = re.compile(f"^{re.escape(cleanups.WARNING)}|` stays, because|lost only its answer|new idempotency key")
-"""Finds the warnings after which a run must still follow its records."""
 BAD_REPLY = "(bad reply)"
 REPLIES_MAX = 3
 """Steps with this name count the replies that a framework could not use. After this many, the task is dead."""
@@ -87,13 +84,13 @@ class Run:
         """The newest outcome of earlier runs, if the last one may have ended inside of a step."""
         if claimed.attempt > 1:
             self.records.expect_last_version()
-        self.replay = Replay(task, self.records, about.get("warnings", ()), is_ordered=self.is_ordered)
+        self.replay = Replay(task, self.records, is_ordered=self.is_ordered)
         self.between = Between(self.replay)
         self.output = Output(self._emit, claimed.emitted or 0)
         self.changed = threading.Condition()
         """Guards the machine against threads."""
         self._earlier_warnings: list[str] = about.get("warnings", [])
-        self.is_checked = self.is_strict or all(map(HARMLESS.search, self._earlier_warnings))
+        self.is_checked = warned.keep_checks(self._earlier_warnings, is_strict=self.is_strict)
         """Whether a departure from the records is still reported."""
         self.has_branches = False
         self.raised: dict[int, tuple[BaseException, Fields]] = {}
@@ -562,8 +559,7 @@ class Run:
             questions.check_last(self)
             if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)
-            if doubted := self.records.doubted(record for _, record in self.raised.copy().values()):
-                self._note(LOST_ANSWER.format(doubted["name"]))
+            warned.note_lost_answers(self)
             for record in self.records.abandoned():
                 log.warning(
                     "task %s: the step `%s` failed, and the run then took another way; check whether it had its effect",

@@ -7,6 +7,7 @@ use super::undone::NEW_KEYS;
 use crate::machines::{hold, let_go};
 use crate::refusal::{self, Reason};
 use crate::rules::Rules;
+use synod_values::steps::{LOST_ANSWER, REOPENED};
 
 impl Queues {
     /// Prepares the steps of a task that is retried: a reopened child is retried by its next spawn.
@@ -169,6 +170,13 @@ impl Queues {
             }
             self.with_course(task, |course| course.cancel = None);
         }
+        let Course { is_strict, warnings, .. } = self.course(task);
+        let is_reordered = is_strict && warnings.iter().any(|it| it.contains(REOPENED));
+        if is_reordered && !retry.force && cx.settings.rules().forces_strict_tasks() {
+            return Err(refusal::conflict(format!(
+                "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; check those with `synod queue steps {task}`, and add `--force`"
+            )));
+        }
         let is_inside =
             !self.is_cancelling(task) && self.cancel_step(task).is_some_and(|cancel| cancel < first);
         if is_inside
@@ -225,7 +233,10 @@ impl Queues {
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return State::Cancelled;
         }
+        let mut doubts = self.course(task).warnings;
+        doubts.retain(|it| it.contains(LOST_ANSWER) && cx.settings.rules().keeps_doubts());
         self.forget_from(cx, task, 1, "its parent has restarted", out);
+        doubts.iter().for_each(|it| self.warn(task, it));
         self.forget_transcript(task);
         self.reset_failures(task, cx.caller.agent);
         if let Some(row) = self.tables.tasks.edit(task) {

@@ -17,6 +17,7 @@
 use super::super::*;
 use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
+use synod_values::steps::REOPENED;
 
 /// How many of the calls that followed a failure a warning names.
 const NAMED_MAX: usize = 3;
@@ -160,6 +161,7 @@ impl Queues {
             let mut failures = self.failures(task, "", true, rules);
             let escaped = with_causes(&failures, escaped);
             failures.retain(|failure| failure.is_in(&escaped));
+            self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
             self.reopen_all(task, &failures);
@@ -186,11 +188,7 @@ impl Queues {
             } else {
                 "; give the step `retries`, or make the worker `strict`"
             };
-            // The SDKs look for these words.
-            self.warn(
-                task,
-                &format!("`{name}` is tried again, although {followers} followed its failure{advice}"),
-            );
+            self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its failure{advice}"));
         }
         for failure in failures {
             if let Some(row) = self.tables.steps.edit(&(task, failure.number)) {

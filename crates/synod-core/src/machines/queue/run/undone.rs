@@ -148,9 +148,28 @@ impl Queues {
         if all.len() > NAMED_MAX {
             say(format!("there are {} such tasks below it", all.len()));
         }
+        if let replaced @ [first, ..] = &self.replaced_by_retry(task)[..] {
+            say(format!(
+                "a retry replaces the children that have handled their cancel ({}, the first is task {first}), and repeats their steps with new idempotency keys; check that they have undone all their work",
+                replaced.len()
+            ));
+        }
         for (child, warning) in self.doubts_below(task).into_iter().take(NAMED_MAX) {
             say(format!("warning of task {child}, below it: {warning}"));
         }
+    }
+
+    /// The children of a dead or cancelled task that a retry does not continue, because they have compensated.
+    fn replaced_by_retry(&self, task: Serial) -> Vec<Serial> {
+        if !matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
+            return Vec::new();
+        }
+        let has_compensated = |child: &Serial| {
+            self.state_of(*child) == Some(State::Cancelled) && self.opened(*child).follows_cancel(*child)
+        };
+        let opened = self.opened(task);
+        let children = opened.steps_after(task, 0).filter_map(|(_, row)| row.child());
+        children.take(LOOKS_MAX).filter(has_compensated).collect()
     }
 
     /// The warnings of descendants about steps that a cancel has left without an outcome.

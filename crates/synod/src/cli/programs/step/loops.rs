@@ -67,6 +67,7 @@ fn calls_of(scope: &Scope) -> Vec<Called> {
 /// The warning for a script that has ended well after a command with a key has failed, as in `card || bank`.
 pub async fn lost_answer(space: &Space, task: u64, scope: &Scope) -> Option<String> {
     let calls = calls_of(scope);
+    let mut names = Vec::new();
     let afterwards = calls.iter().skip(1).map(|it| it.failures).chain([scope.failures().len()]);
     for (call, _) in
         calls.iter().zip(afterwards).filter(|(it, failures)| it.has_key && *failures > it.failures)
@@ -74,10 +75,10 @@ pub async fn lost_answer(space: &Space, task: u64, scope: &Scope) -> Option<Stri
         let (name, occurrence) = (Some(call.name.clone()), Some(call.occurrence));
         let list = queue::Steps { task, name, occurrence, all: true, ..Default::default() };
         if space.send(&list).await.ok()?.steps.iter().any(|it| it.state == "failed" && !is_refused(it)) {
-            return Some(doubts::lost_answer(&call.name));
+            names.push(&*call.name);
         }
     }
-    None
+    doubts::lost_answers(&names)
 }
 
 /// A step in doubt, with the number of its failure unless it has printed an error.

@@ -8,7 +8,7 @@ use crate::cli::common::exit::Failure;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
 use synod_client::verbs::queue::full::{self as queue, StepsStep};
-use synod_client::{Error, Space};
+use synod_client::{Error, Space, steps::REOPENED};
 
 /// One line for each call of this run.
 const ASKED: &str = "asked";
@@ -27,7 +27,7 @@ pub struct Expected {
 }
 
 impl Expected {
-    /// Without `strict` there are none after a warning, because a failure may have been reopened.
+    /// There are none once a followed failure was reopened, and without `strict` after any warning.
     pub async fn read(space: &Space, task: u64, scope: Scope, is_strict: bool) -> Result<Expected, Error> {
         let mut records = Vec::new();
         let mut list =
@@ -35,7 +35,7 @@ impl Expected {
         let mut goes_on = scope.read(CHECKED).is_none() && scope.read(ASKED).is_some();
         while goes_on {
             let page = space.send(&list).await?;
-            if !is_strict && !page.warnings.is_empty() {
+            if page.warnings.iter().any(|it| !is_strict || it.contains(REOPENED)) {
                 break;
             }
             records.extend(page.steps.into_iter().filter(|it| {

@@ -1,0 +1,32 @@
+"""What the warnings of earlier runs mean for this one, and the warning about lost answers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from . import cleanups
+from .steps import LOST_ANSWER
+
+if TYPE_CHECKING:
+    from .run import Run
+
+HARMLESS = re.compile(f"^{re.escape(cleanups.WARNING)}|` stays, because|lost only its answer|new idempotency key")
+"""Finds the warnings after which a run must still follow its records."""
+
+
+def is_reopened(warnings: Sequence[str]) -> bool:
+    """Whether the node has reopened a failure that calls had followed. No replay can follow all records then."""
+    return any("is tried again, although" in warning for warning in warnings)
+
+
+def keep_checks(warnings: Sequence[str], *, is_strict: bool) -> bool:
+    """Whether a departure from the records is still reported."""
+    return not is_reopened(warnings) if is_strict else all(map(HARMLESS.search, warnings))
+
+
+def note_lost_answers(run: Run) -> None:
+    if doubted := run.records.doubted(record for _, record in run.raised.copy().values()):
+        more = f", and so may {len(doubted) - 1} more" if doubted[1:] else ""
+        run._note(LOST_ANSWER.format(doubted[0]["name"]).replace("; check", f"{more}; check"))
