@@ -218,7 +218,7 @@ export function stopTool(run: Run, name: string): void {
 export const leftInDoubt = (scope: Scope): Call | undefined =>
   [...scope.misses.values()].find((miss) => miss.isUnclear)?.call;
 
-/** Looks whether a child takes the place of one that has died of a lost answer, or that somebody has retried. */
+/** Looks whether a child takes the place of one that has died of a lost answer, or that an operator has retried. */
 export async function checkSpawn(run: Run, call: Call, death: FailedError, child: number): Promise<void> {
   const { queue } = run.task.holder;
   const steps: StepsStep[] = [];

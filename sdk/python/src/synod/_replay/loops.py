@@ -285,7 +285,7 @@ def check_restart(run: Run, body: Any) -> None:
 
 
 async def check_spawn(run: Run, call: Call) -> None:
-    """Look whether a child takes the place of one that has died of a lost answer, or that somebody has retried."""
+    """Look whether a child takes the place of one that has died of a lost answer, or that an operator has retried."""
     dead = run.dropped.dead.pop((call.key.name, call.input), None)
     if not dead or call.key in run.records.by_key:
         return
