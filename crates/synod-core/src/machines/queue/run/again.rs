@@ -171,7 +171,9 @@ impl Queues {
             self.with_course(task, |course| course.cancel = None);
         }
         let Course { is_strict, warnings, .. } = self.course(task);
-        let is_reordered = is_strict && warnings.iter().any(|it| it.contains(REOPENED));
+        // Without `force`, that warning ends with advice.
+        let is_forced = |warning: &str| warning.contains(REOPENED) && warning.ends_with("its failure");
+        let is_reordered = is_strict && warnings.iter().any(|it| is_forced(it));
         if is_reordered && !retry.force && cx.settings.rules().forces_strict_tasks() {
             return Err(refusal::conflict(format!(
                 "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; check those with `synod queue steps {task}`, and add `--force`"
