@@ -221,7 +221,7 @@ def test_no_retry_forgets_the_compensation_of_a_failure(client: Client, is_cance
 
     def effect(name: str) -> None:
         if name == "undo" and is_cancelled:
-            task.step("pay", lambda: client.queue.cancel(root) and None)
+            client.queue.cancel(root)
         return fail() if name in faults else books.append(name)
 
     def handle(task: Task) -> Any:
