@@ -11,7 +11,7 @@ pub const UNDOING: &str = "(undoing)";
 const STATUSES: [&str; 5] = ["status", "status_code", "statusCode", "http_status", "code"];
 const REFUSED: &str = "declin refus reject denied insufficient funds expired invalid found sold stock fraud \
                        forbidden unauthori limit honor balance 429";
-const LOST: &str = "connection timeout timed json gateway idempoten";
+const LOST: &str = "connection timeout timed json gateway balancer idempoten";
 /// Parts of the names of the fields that explain a failure.
 const REASONS: &str = "error status reason message cause code result detail";
 const FAILED: [&str; 5] = ["error", "failed", "failure", "timeout", "unknown"];

@@ -6,7 +6,7 @@ import { stringify } from "../values/json.js";
 
 const REFUSED =
   /declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor|balance|too many/i;
-const LOST = /connection|timeout|timed|json|gateway|idempoten|(: |\()50[234]\b/i;
+const LOST = /connection|timeout|timed|json|gateway|balancer|idempoten|(: |\()50[234]\b/i;
 /** Finds the fields that explain a failure. */
 const REASONS = /error|status|reason|message|cause|code|result|detail/i;
 const FAILED = /^\s*(error|failed|failure|timeout|unknown)\s*$/i;

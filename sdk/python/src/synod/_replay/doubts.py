@@ -14,7 +14,7 @@ from .._values.tagged import attributes
 LOST = re.compile(
     r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
     r"|idempoten|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b"
-    r"|(: |\()50[234]\b",
+    r"|balancer|(: |\()50[234]\b",
     re.IGNORECASE,
 )
 """Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
