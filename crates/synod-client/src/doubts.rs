@@ -40,6 +40,11 @@ pub fn is_refusal(text: &str) -> bool {
     has_any(&text, REFUSED) && !has_any(&text, LOST) && !(502..=504).any(has_status)
 }
 
+/// Whether a refusal is about the caller or its rate, and so says nothing about an earlier try.
+pub(crate) fn is_about_caller(text: &str) -> bool {
+    has_any(&text.to_lowercase(), "429 limit forbidden unauthori")
+}
+
 fn number(value: &Value) -> Option<u64> {
     value.as_u64().or_else(|| value.as_str()?.trim().parse().ok())
 }

@@ -97,6 +97,8 @@ struct State {
     has_reserved: bool,
     /// The newest outcome of earlier runs, if it has a grace period and has not begun to compensate.
     resumed_at: Option<u64>,
+    /// The same, if a holder has lost its lease since.
+    interrupted_at: Option<u64>,
     /// A warning that the node does not have yet.
     warning: Option<String>,
     /// The reasons and numbers of the recorded failures that the function has got.

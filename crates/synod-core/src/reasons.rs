@@ -10,6 +10,12 @@ pub(crate) const LEASE: &str = "the lease ended without a word";
 pub(crate) const ITS_LEASE: &str = "its lease ended without a word";
 /// A holder reported no progress for too long.
 pub(crate) const STUCK: &str = "the holder kept it and said nothing about it for long";
+/// An attempt ran out of time.
+pub(crate) const TIMEOUT: &str = "the attempt took longer than its timeout";
+/// The process of a holder died.
+pub(crate) const GONE: &str = "the holder's process has ended";
+/// A lease ended with its session.
+pub(crate) const SESSION: &str = "the holder's session ended";
 /// A message expired unread.
 pub(crate) const UNREAD: &str = "nobody read it before it expired";
 /// An auction got no bids.

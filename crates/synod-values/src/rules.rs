@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 28;
+pub const NEWEST: u16 = 29;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -309,5 +309,15 @@ impl Rules {
     /// A restart keeps the warnings about lost answers.
     pub fn keeps_doubts(self) -> bool {
         self.0 >= 28
+    }
+
+    /// A retry asks before it replaces a child that has handled its cancel, or keeps a result that may be outdated.
+    pub fn asks_before_retries(self) -> bool {
+        self.0 >= 29
+    }
+
+    /// A claim says whether a step may have begun without a record.
+    pub fn reports_interruptions(self) -> bool {
+        self.0 >= 29
     }
 }

@@ -268,20 +268,3 @@ def test_a_cancel_reaches_the_children_while_their_parent_has_no_worker(client: 
     client.queue.retry(marker := client.queue.cancel(client.queue.push("other").task).tasks[0])
     retried = itertools.islice(client.events(after="0", event="queue.retried"), 2)
     assert [event.data["task"] for event in retried] == [task, marker], "the child is not revived"
-
-
-def test_why_says_that_a_retry_replaces_a_child_that_has_handled_its_cancel(client: Client) -> None:
-    def handle(task: Task) -> None:
-        if not task.body:
-            task.gather([task.spawn("work", "child")])
-        try:
-            task.step("pay", lambda: client.queue.cancel(root) and None)
-            task.receive("never")
-        except synod.TaskCancelled:
-            task.step("notify", int)
-            raise
-
-    root = client.queue.push("work").task
-    with working(client, handle, **SAGA):
-        assert ended(client, root).state == "cancelled"
-    assert "a retry replaces the children that have handled" in " ".join(client.queue.why(root).because)

@@ -26,7 +26,7 @@ from pydantic_ai.durable_exec.conformance import DurableEngineSuite, EngineRun
 from pydantic_ai.models.function import DeltaToolCall, FunctionModel
 from workers import both, stops, working
 
-from synod import AsyncTask, Client, FatalError, Task
+from synod import AsyncTask, Client, FatalError, Task, current_task
 from synod.pydantic_ai import Durability
 
 USAGE = RequestUsage(input_tokens=7, output_tokens=3)
@@ -464,3 +464,20 @@ def test_output_functions_run_once(client: Client, kind: str) -> None:
     with working(client, handle, strict=True):
         client.queue.call("work", wait_ms=60_000)
     assert (booked, results) == (["a"] * 2, [{2}] * 2)
+
+
+@pytest.mark.parametrize(("said", "end"), [("The bank is silent", ("dead", 1)), ("Card declined", ("done", 2))])
+def test_a_model_retry_does_not_let_a_strict_model_pay_again(client: Client, said: str, end: Any) -> None:
+    def respond(messages: list[Any], _: Any) -> ModelResponse:
+        turn = len(messages) // 2
+        return ModelResponse([ToolCallPart("pay", {}, f"call-{turn}") if turn < 2 else TextPart("sorry")])
+
+    def pay() -> str:
+        keys.add(current_task().step_key)
+        raise ModelRetry(said)
+
+    keys = set[str]()
+    agent = Agent(FunctionModel(respond), name="clerk", tools=[Tool(pay, max_retries=3)], capabilities=[Durability()])
+    with working(client, handler(agent), strict=True):
+        task = client.queue.push("work", backoff_ms=0).task
+        assert (client.queue.await_(task, wait_ms=60_000).state, len(keys)) == end

@@ -602,7 +602,9 @@ def test_only_force_retries_past_a_compensation(client: Client, ending: str) -> 
                 client.queue.retry(task)
         assert (ended(client, task).state, books) == ("dead", ["refund"])
         assert "--force" in " ".join(client.queue.why(task).because)
-        client.queue.retry(task, force=True)
+        with pytest.raises(synod.ConflictError, match="the results of `refund`"):
+            client.queue.retry(task, force=True)
+        client.queue.retry(task, force=True, keep=True)
         assert (ended(client, task).state, books) == ("done", ["refund", "send"])
 
 
@@ -623,7 +625,7 @@ def test_the_retry_of_a_parent_keeps_the_compensation_of_its_child(client: Clien
         ended(client, task := client.queue.push("work").task)
         client.queue.retry(task)
         assert (ended(client, task).state, next(tries)) == ("dead", 1)
-        client.queue.retry(child := next(one.child for one in client.queue.steps(task)), force=True)
+        client.queue.retry(child := next(one.child for one in client.queue.steps(task)), force=True, keep=True)
         assert (ended(client, child).state, next(tries)) == ("done", 3)
     assert "although `refund` followed" in " ".join(client.queue.why(child).because)
 
@@ -953,7 +955,7 @@ def test_a_retry_continues_a_child_that_its_parent_would_replace(
             assert ended(client, child).state == "done"
             client.queue.retry(task)
             assert ended(client, task).state == "dead"
-        client.queue.retry(task, force=True)
+        client.queue.retry(task, force=True, keep=True)
         assert (ended(client, task).state, [len({*own}) for own in keys.values()]) == ("done", [1, 1])
 
 
@@ -1027,12 +1029,34 @@ def test_a_forced_task_may_take_another_way_and_is_not_rewound_past_its_payment(
 
     with working(client, form(handle), strict=True):
         ended(client, task := client.queue.push("work").task)
-        client.queue.retry(task, force=True)
+        client.queue.retry(task, force=True, keep=True)
         assert (ended(client, task).state, books) == ("done", ["pay", "notify", "pay", "slip", "pay", "slip"])
     said = " ".join(client.queue.why(task).because)
     assert ("`report` keeps its record" in said, "--force" in said) == (True, False)
     with pytest.raises(synod.ConflictError, match="out of its turn"):
         client.queue.retry(task, from_="report")
+
+
+@both
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_a_rate_limit_says_nothing_about_a_step_that_was_killed(client: Client, form: Form, is_killed: bool) -> None:
+    keys = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def pay() -> None:
+            keys.append(task.step_key)
+            if len(keys) == 1:
+                raise HTTPError("", 429, "slow down", Message(), None)
+
+        for _ in range(2):
+            with suppress(HTTPError):
+                return await wait(task.step("pay", pay)) and None
+
+    task = client.queue.push("work", backoff_ms=0).task
+    if is_killed:
+        client.queue.claim("work", lease_ms=100)
+    with working(client, form(handle), strict=True):
+        assert (ended(client, task).state, len({*keys})) == ("done", 1 if is_killed else 2)
 
 
 def test_the_warning_about_lost_answers_counts_them_and_outlasts_a_restart(client: Client) -> None:

@@ -245,8 +245,53 @@ test("force repeats only the failed item of a strict batch", async (context) => 
   }, { strict: true });
   const { task } = await synod.queue.push("work", null);
   assert.equal((await ended(synod, task)).state, "dead");
-  await synod.queue.retry(task, { force: true });
+  await assert.rejects(synod.queue.retry(task, { force: true }), /the results of `slip 2` in task/);
+  await synod.queue.retry(task, { force: true, keep: true });
   assert.deepEqual([(await ended(synod, task)).state, keys.slice(3)], ["done", [keys[1]]]);
+});
+
+test("a forced batch makes its report again", async (context) => {
+  const { synod } = connect();
+  const keys = /** @type {string[]} */ ([]);
+  working(context, synod, async (task) => {
+    const errors = /** @type {Error[]} */ ([]);
+    for (let item = 0; item < 3; item++)
+      await task.step(`debit ${item}`, ({ key }) => (keys.push(key) === 2 ? Promise.reject(new Error("busy")) : null))
+        .catch((/** @type {Error} */ error) => errors.push(error));
+    const paid = await task.step("report", () => 3 - errors.length);
+    if (errors[0]) throw errors[0];
+    return paid;
+  }, { strict: true });
+  const { task } = await synod.queue.push("work", null);
+  assert.equal((await ended(synod, task)).state, "dead");
+  await assert.rejects(synod.queue.retry(task, { force: true }), /the results of `report` in task/);
+  await synod.queue.retry(task, { force: true, again: ["report"] });
+  assert.deepEqual([(await ended(synod, task)).result, keys.slice(3)], [3, [keys[1]]]);
+});
+
+test("a rate limit says nothing about a step that was killed", async (context) => {
+  for (const isKilled of [false, true]) {
+    const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];
+    const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
+    if (isKilled) await synod.queue.claim("work", { leaseMs: 100 });
+    const limited = Object.assign(new Error("slow down"), { status: 429 });
+    working(context, synod, async (task) => {
+      for (let round = 0; round < 2; round++)
+        if (await task.step("pay", ({ key }) => keys.push(key) > 1 || Promise.reject(limited)).catch(() => false)) break;
+    }, { strict: true });
+    assert.deepEqual([(await ended(synod, task)).state, new Set(keys).size], ["done", isKilled ? 1 : 2]);
+  }
+});
+
+test("the warning about lost answers counts them", async (context) => {
+  const { synod } = connect();
+  working(context, synod, async (task) => {
+    for (let item = 0; item < 3; item++)
+      await task.step(`pay ${item}`, ({ key }) => Promise.reject(new Error(`socket hang up ${key}`))).catch(() => null);
+  }, { strict: true });
+  const { task } = await synod.queue.push("work", null);
+  await ended(synod, task);
+  assert.match((await synod.queue.why(task)).because.join(), /`pay 0` may have lost only its answer, and so may 2 more/);
 });
 
 test("a retry continues a child that its parent would replace", async (context) => {
@@ -270,7 +315,7 @@ test("a retry continues a child that its parent would replace", async (context) 
       await synod.queue.retry(task);
       assert.equal((await ended(synod, task)).state, "dead");
     }
-    await synod.queue.retry(task, { force: true });
+    await synod.queue.retry(task, { force: true, keep: true });
     assert.deepEqual([(await ended(synod, task)).state, new Set(keys).size], ["done", 1]);
   }
 });

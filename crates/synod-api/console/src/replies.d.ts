@@ -412,6 +412,7 @@ export interface QueueClaimTask {
   tracestate?: string;
   baggage?: string;
   begun_by?: string;
+  interrupted?: number;
   body_base64?: string;
   body_redacted?: boolean;
   progress_base64?: string;
@@ -1034,6 +1035,9 @@ export interface QueueRetry {
   occurrence?: number;
   inside?: string;
   force?: boolean;
+  children?: "keep" | "replace";
+  again?: string[];
+  keep?: boolean;
 }
 
 export interface QueuePause {

@@ -227,6 +227,7 @@ impl Run {
             state.replay.begin(records);
             let may_undo = self.options.cancel_grace.is_some() && state.replay.cancel.is_none();
             state.resumed_at = may_undo.then_some(state.replay.highest);
+            state.interrupted_at = grant["interrupted"].is_u64().then_some(state.replay.highest);
             grant["cancelling"].is_u64().then(|| state.replay.enter(Phase::Cancelling));
         });
         let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);

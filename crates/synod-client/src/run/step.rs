@@ -297,8 +297,10 @@ impl Run {
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
         let is_inherited = self.with(|state| causes.iter().any(|order| state.doubtful.contains(order)));
         // The refusal of a later try, such as a rate limit, may say nothing about an earlier one.
-        let is_refused =
-            doubts::is_refusal(&failure.reason) && (tries == 0 || failure.reason.contains("declin"));
+        let was_interrupted = self.with(|state| Some(call.seen) <= state.interrupted_at);
+        let is_refused = doubts::is_refusal(&failure.reason)
+            && (tries == 0 || failure.reason.contains("declin"))
+            && !(was_interrupted && doubts::is_about_caller(&failure.reason));
         if !failure.is_fatal && (has_read_key && !is_refused || is_inherited) {
             about[IN_DOUBT] = true.into();
         }

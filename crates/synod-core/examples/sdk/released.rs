@@ -23,7 +23,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "Expose", "input_modes output_modes"),
     ("queue", "ExposeReply", "input_modes output_modes"),
     ("queue", "Cancel", "force"),
-    ("queue", "Retry", "inside force"),
+    ("queue", "Retry", "inside force children again keep"),
     ("queue", "Throttle", "causes"),
     ("queue", "Step", "inside seen input form failed causes retry_ms last strict release settled discard"),
     ("queue", "Suspend", "ordered stay"),

@@ -13,7 +13,15 @@ pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64
     let (verb, mut fields) = match roll(22) {
         0 => return ("queue.signal", json!({"task": task, "name": name, "body": 1})),
         1 => return ("queue.cancel", json!({"tasks": [task], "force": a})),
-        2 | 3 => return ("queue.retry", json!({"tasks": [task], "from": a.then_some(name), "force": b})),
+        2 => return ("queue.retry", json!({"tasks": [task], "from": a.then_some(name), "force": b})),
+        3 => {
+            let children = [None, Some("keep"), Some("replace")][roll(3) as usize];
+            let again = Vec::from_iter(a.then_some(name));
+            return (
+                "queue.retry",
+                json!({"tasks": [task], "force": b, "children": children, "again": again, "keep": c}),
+            );
+        }
         4 => {
             return (
                 "queue.answer",

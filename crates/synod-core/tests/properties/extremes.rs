@@ -200,6 +200,9 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         occurrence: None,
         inside: None,
         force: false,
+        children: None,
+        again: Vec::new(),
+        keep: false,
     }));
     let mut kv = |command: kv::Command<'_>| {
         let mut bytes = Vec::new();

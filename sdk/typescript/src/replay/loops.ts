@@ -56,8 +56,9 @@ const isUnclear = (record?: Shown): boolean =>
 
 /** Whether a step that fails with this error, or one inside of it, shows signs of a lost answer. */
 function isInDoubt({ run, call }: Step, error: unknown): boolean {
+  const wasInterrupted = run.claimed.interrupted && call.hasReadKey && call.seen <= run.replay.records.resumedAt;
   // These statuses say nothing about an earlier try.
-  if (isMarked(call.lastTry) && [401, 403, 409, 429].includes(statusOf(error))) return true;
+  if ((isMarked(call.lastTry) || wasInterrupted) && [401, 403, 409, 429].includes(statusOf(error))) return true;
   if (call.hasReadKey && chain(error).some((one) => /idempoten/i.test(`${one.code} ${one.message}`))) return true;
   return Boolean(call.hasReadKey && isOfNetwork(error)) || run.checks.causes(error).some(isMarked);
 }

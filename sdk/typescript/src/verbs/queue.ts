@@ -126,6 +126,8 @@ export interface ClaimTask {
   baggage?: string;
   /** The agent that last suspended or parked the task, if its lease was bound to a session. A failed attempt clears this. */
   begunBy?: string;
+  /** 1 if a holder has lost its lease since the last record, so that the next step may already have had its effect. */
+  interrupted?: number;
 }
 
 /** The reply to `queue.claim`. */
@@ -1094,6 +1096,12 @@ export interface RetryOptions {
   inside?: string | undefined;
   /** Go on although the task, its parent or a descendant may have compensated. */
   force?: boolean | undefined;
+  /** What to do with children that have made calls after their cancel. A retry that meets some is refused without it. */
+  children?: "keep" | "replace" | undefined;
+  /** Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done. */
+  again?: string[] | undefined;
+  /** With `force`: no result that has followed the failure is outdated. */
+  keep?: boolean | undefined;
 }
 
 /** The named arguments of `queue.pause`. */

@@ -162,6 +162,9 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     occurrence: Option<u64> = "The step's position among the steps with this name, from 1. Default 1.",
     inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
     force: bool = "Go on although the task, its parent or a descendant may have compensated.",
+    children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it.",
+    again: Vec<String> = "Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done.",
+    keep: bool = "With `force`: no result that has followed the failure is outdated.",
 } }
 
 verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."

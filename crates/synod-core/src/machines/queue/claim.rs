@@ -240,6 +240,8 @@ impl Queues {
             tracestate: self.tables.extras.get(task).and_then(|extra| extra.tracestate.clone()),
             baggage: self.tables.extras.get(task).and_then(|extra| extra.baggage.clone()),
             begun_by: self.beginner(task).map(Into::into),
+            interrupted: (attempt > 1 && taker.rules.reports_interruptions() && self.was_interrupted(task))
+                .then_some(1),
         }
     }
 

@@ -125,6 +125,16 @@ impl Queues {
     }
 
     pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry<'_>, out: &mut Out) -> Verdict {
+        let asks = cx.settings.rules().asks_before_retries();
+        let is_chosen = retry.children.is_some() || retry.keep || !retry.again.is_empty();
+        if is_chosen && !asks {
+            return Err(refusal::unsupported(
+                "`children`, `again` and `keep` need newer rules; upgrade all members of the cluster",
+            ));
+        }
+        if retry.from.is_some() && !retry.again.is_empty() {
+            return Err(refusal::invalid("`from` and `again` exclude each other; send one of them"));
+        }
         for &task in retry.tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
             if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || retry.from.is_some()))
             {
@@ -137,7 +147,8 @@ impl Queues {
         let mut reply = Retried { tasks: Vec::new(), kept: Vec::new() };
         for &task in &retry.tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
-            if !matches!(row.state, State::Dead | State::Cancelled) && retry.from.is_none() {
+            let is_redone = row.state == State::Done && !retry.again.is_empty();
+            if !matches!(row.state, State::Dead | State::Cancelled) && retry.from.is_none() && !is_redone {
                 reply.kept.push(task);
                 continue;
             }
@@ -160,12 +171,22 @@ impl Queues {
                 }
                 None => {}
             }
+            let before = (asks && (retry.force || is_chosen)).then(|| self.reopened(task));
             if retry.force {
                 self.reopen_by_force(task, cx.settings.rules());
             } else {
                 self.check_lost_keys(task, cx.settings.rules())?;
             }
+            if is_redone {
+                self.forget_result(task);
+            }
             self.retry_one(cx, task, out)?;
+            if let Some(before) = before {
+                self.settle_steps(task, retry, &before, cx.settings.rules())?;
+            }
+            if asks {
+                self.settle_children(cx, task, retry.children, out)?;
+            }
             reply.tasks.push(task);
         }
         out.reply(&reply)

@@ -13,13 +13,14 @@
 //! - Only unfinished tasks wait for exclusive keys. Only they and lingering leases hold them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks, signals and entries.
 //!
-//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `show`, `check`.
+//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `undone` and `choices` (what a retry refuses and asks), `show`, `check`.
 
 mod again;
 mod cancel;
 #[cfg(debug_assertions)]
 mod check;
 mod child;
+mod choices;
 mod linger;
 mod order;
 mod output;

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::machines::{forget_at, is_surplus};
+use crate::reasons::{GONE, LEASE, SESSION, STUCK, TIMEOUT};
 
 /// How often in a row a task goes on at once after its worker was killed.
 const GONE_MAX: u16 = 3;
@@ -74,11 +75,11 @@ impl Queues {
     ) {
         let Some(lease) = self.tables.leases.get(task).copied() else { return };
         let reason = match why {
-            "lease" => crate::reasons::LEASE,
-            "timeout" => "the attempt took longer than its timeout",
-            "stuck" => crate::reasons::STUCK,
-            "gone" => "the holder's process has ended",
-            _ => "the holder's session ended",
+            "lease" => LEASE,
+            "timeout" => TIMEOUT,
+            "stuck" => STUCK,
+            "gone" => GONE,
+            _ => SESSION,
         };
         self.note_attempt(task, reason, now);
         self.count_expiry(task, &lease, now, settings, out);
@@ -103,6 +104,13 @@ impl Queues {
         let pause = (why == "gone" && in_a_row() <= GONE_MAX).then_some(0);
         let state = self.try_again(task, false, pause, now, settings, out);
         out.event(&TaskExpired { task, agent: self.worker_name(lease.agent), state, why });
+    }
+
+    /// Whether a lease of a task has expired since its newest step began.
+    pub(super) fn was_interrupted(&self, task: Serial) -> bool {
+        let since = self.steps_after(task, 0).next_back().map_or(Millis(0), |(_, row)| row.began);
+        let mut past = self.tables.past_attempts.under(task);
+        past.any(|(_, it)| it.at >= since && [LEASE, TIMEOUT, STUCK, GONE, SESSION].contains(&&*it.reason))
     }
 
     /// A process that dies loses all its leases. They count once, so that its successor with the same name need not rest.

@@ -31,7 +31,7 @@ parked as #8
   queue.expired {"task":2,"agent":"heron","state":"ready","why":"lease"}
   agent.met {"agent":"wren","id":10}
   queue.claimed {"task":2,"fence":11,"agent":"wren","attempt":2}
-{"tasks":[{"task":2,"fence":11,"attempt":2,"until":33000,"priority":100}]}
+{"tasks":[{"task":2,"fence":11,"attempt":2,"until":33000,"priority":100,"interrupted":1}]}
   lock.released {"lock":5,"agent":"wren","names":["n"]}
   lock.acquired {"lock":12,"fence":13,"agent":"wren","names":["n"]}
 {"lock":12,"fence":13,"names":["n"],"shared":false,"until":33000}

@@ -24,7 +24,7 @@ stale: cannot finish task 2: it is not leased to you (waiting until 00:00:08 UTC
   queue.ready {"task":2}
   agent.met {"agent":"robin","id":5}
   queue.claimed {"task":2,"fence":6,"agent":"robin","attempt":2}
-{"tasks":[{"task":2,"fence":6,"attempt":2,"until":38000,"priority":100}]}
+{"tasks":[{"task":2,"fence":6,"attempt":2,"until":38000,"priority":100,"interrupted":1}]}
 stale: cannot finish task 2: it has been leased to `robin` since 00:00:08 UTC; claim another [holder robin]
   queue.finished {"task":2}
 {"state":"done","tasks":[]}

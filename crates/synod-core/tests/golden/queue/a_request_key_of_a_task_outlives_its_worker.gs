@@ -29,7 +29,7 @@ stale: this request key belongs to task 2, which is not leased to you; stop work
   agent.met {"agent":"wren","id":7}
   queue.claimed {"task":2,"fence":8,"agent":"wren","attempt":2}
   queue.claimed {"task":3,"fence":9,"agent":"wren","attempt":1}
-{"tasks":[{"task":2,"fence":8,"attempt":2,"until":33000,"priority":100},{"task":3,"fence":9,"attempt":1,"until":33000,"priority":100}]}
+{"tasks":[{"task":2,"fence":8,"attempt":2,"until":33000,"priority":100,"interrupted":1},{"task":3,"fence":9,"attempt":1,"until":33000,"priority":100}]}
 {"value":1,"revision":6}
 stale: this request key belongs to task 2, which is not leased to you; stop working on it
 denied: `other` has no access to task 2, so it cannot use its request keys; leave out `Synod-Task`

@@ -54,7 +54,7 @@ stale: cannot finish task 4: it is not leased to you (waiting until 00:01:32 UTC
   queue.ready {"task":4}
   agent.met {"agent":"wren","id":7}
   queue.claimed {"task":4,"fence":8,"agent":"wren","attempt":2}
-{"tasks":[{"task":4,"fence":8,"attempt":2,"until":3751000,"priority":100,"body":"think"}]}
+{"tasks":[{"task":4,"fence":8,"attempt":2,"until":3751000,"priority":100,"body":"think","interrupted":1}]}
   queue.stuck {"task":4,"agent":"wren"}
   mail.sent {"to":"wren","message":9,"from":"synod"}
   queue.progressed {"task":4}

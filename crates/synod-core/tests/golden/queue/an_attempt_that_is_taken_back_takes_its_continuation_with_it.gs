@@ -39,7 +39,7 @@ stale: cannot continue task 2: it is not leased to you (ready since 00:00:03 UTC
 > owner queue.cancel {"tasks":[2]}
 ---
   queue.claimed {"task":2,"fence":7,"agent":"wren","attempt":2}
-{"tasks":[{"task":2,"fence":7,"attempt":2,"until":33000,"priority":100}]}
+{"tasks":[{"task":2,"fence":7,"attempt":2,"until":33000,"priority":100,"interrupted":1}]}
   queue.pushed {"queue":"land","task":8,"state":"ready"}
 {"task":8,"state":"ready","existing":false}
   queue.continued {"task":2,"continuation":8}

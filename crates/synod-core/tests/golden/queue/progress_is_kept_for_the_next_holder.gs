@@ -15,4 +15,4 @@
   queue.expired {"task":2,"agent":"wren","state":"ready","why":"lease"}
   agent.met {"agent":"robin","id":5}
   queue.claimed {"task":2,"fence":6,"agent":"robin","attempt":2}
-{"tasks":[{"task":2,"fence":6,"attempt":2,"until":36000,"priority":100,"progress":{"done":3}}]}
+{"tasks":[{"task":2,"fence":6,"attempt":2,"until":36000,"priority":100,"progress":{"done":3},"interrupted":1}]}

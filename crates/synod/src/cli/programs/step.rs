@@ -287,7 +287,7 @@ impl Step<'_> {
         let Step { task, kind, name, .. } = *self;
         let about = self
             .space
-            .send(&queue::Steps { task, brief: true, limit: Some(1), ..Default::default() })
+            .send(&queue::Steps { task, all: true, brief: true, limit: Some(1), ..Default::default() })
             .await?;
         if about.warnings.iter().any(|it| it.contains(steps::REOPENED)) {
             return self

@@ -71,10 +71,16 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     let (space, state) = (place.space()?, matches.word("state"));
     let tasks = find(&space, state.as_ref().map_or(usual, std::slice::from_ref), matches).await?;
     let mut fields = if name == "retry" {
-        json!({})
+        json!({
+            "children": matches.word("children"),
+            "again": matches.list("again"),
+            "inside": matches.word("inside"),
+            "keep": matches.is("keep"),
+        })
     } else {
-        json!({"reason": matches.word("reason"), "force": matches.is("force")})
+        json!({"reason": matches.word("reason")})
     };
+    fields["force"] = json!(matches.is("force"));
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
     let mut compensating = BTreeSet::new();
     let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();

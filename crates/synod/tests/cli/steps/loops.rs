@@ -342,7 +342,7 @@ fn force_repeats_only_the_failed_item_of_a_strict_batch() {
     let recover = |task: &str, work: &dyn Fn()| {
         work();
         assert!(house.ask(&format!("queue why {task}")).to_string().contains("--force"));
-        house.ask(&format!("queue retry {task} --force"));
+        house.ask(&format!("queue retry {task} --force --keep"));
         work();
         assert_eq!(end_of(house, task).0, "done");
     };
@@ -394,4 +394,87 @@ fn a_forced_step_may_keep_its_place_under_a_semaphore() {
         house.ask(&format!("queue retry {task} --force"));
     }
     assert_eq!(*calls.lock().unwrap(), [0, 1, 2, 3, 0]);
+}
+
+#[test]
+fn a_forced_script_is_warned_of_its_old_report_and_makes_it_again() {
+    let house = &House::open();
+    let task = push(house);
+    let script = r#"status=0; paid=0; for n in 0 1 2; do
+        synod step "debit $n" -- sh -c 'echo $SYNOD_STEP_KEY >> keys; [ $(wc -l < keys) != 2 ]' &&
+            paid=$((paid + 1)) || status=$?
+        done; synod step report -- sh -c "echo $paid >> reports"; exit $status"#;
+    let work = || drop(drain_with(house, &["--strict"], script));
+    work();
+    house.ask("queue retry --queue q --force --keep");
+    work();
+    let why = || house.ask(&format!("queue why {task}")).to_string();
+    assert!(why().contains("`report` keeps its record"), "{}", why());
+    house.ask(&format!("queue retry {task} --again report"));
+    work();
+    assert!(!why().contains("keeps its record"), "{}", why());
+    assert_eq!((house.lines("reports"), house.lines("keys").len()), (vec!["2".into(), "3".into()], 4));
+}
+
+/// Runs the tasks of the queue `q` strictly, until this one has ended.
+fn run_to_its_end<F>(house: &House, task: &str, function: impl Fn(Run) -> F + Copy) -> (String, bool)
+where
+    F: Future<Output = Result<(), Failure>>,
+{
+    let space = house.space().agent("heron");
+    for _ in 0..5 {
+        block(async {
+            let claim = Claim { wait_ms: 60_000, ..Claim::default() };
+            let claimed = space.queue().claim("q", claim).await.unwrap().pop().unwrap();
+            space.queue().run_with(claimed, RunOptions::default().strict(), function).await.unwrap();
+        });
+        if let end @ ("done" | "dead") = &*end_of(house, task).0 {
+            return (end.into(), end_of(house, task).1);
+        }
+    }
+    panic!("task {task} does not end");
+}
+
+#[test]
+fn a_rate_limit_says_nothing_about_a_step_that_was_killed() {
+    for is_killed in [false, true] {
+        let (house, keys) = (&House::open(), &Mutex::new(Vec::new()));
+        let task = push(house);
+        is_killed.then(|| house.ask("queue claim q --lease-ms 100"));
+        let pay = |step: synod_client::RunningStep| async move {
+            let key = step.key().await?;
+            keys.lock().unwrap().push(key);
+            if keys.lock().unwrap().len() == 1 { Err(Failure::new("status 429")) } else { Ok(()) }
+        };
+        let function = |run: Run| async move {
+            match run.step("pay", pay).await {
+                Ok(()) => Ok(()),
+                Err(_) => run.step("pay", pay).await,
+            }
+        };
+        assert_eq!(run_to_its_end(house, &task, function).0, "done");
+        let keys = keys.lock().unwrap();
+        assert_eq!((keys.len(), keys[0] == keys[1]), (2, is_killed));
+    }
+}
+
+#[test]
+fn a_restart_with_a_new_body_is_a_new_round_and_keeps_the_count_of_lost_answers() {
+    let house = &House::open();
+    let task = push(house);
+    let function = |run: Run| async move {
+        if run.task().body() == "June" {
+            return Ok(());
+        }
+        for item in 0..3 {
+            let lose = |step: synod_client::RunningStep| async move {
+                Err::<(), _>(Failure::new(format!("connection reset {}", step.key().await?)))
+            };
+            run.step(&format!("pay {item}"), lose).await.unwrap_err();
+        }
+        run.restart(Some(serde_json::json!("June"))).await
+    };
+    assert_eq!(run_to_its_end(house, &task, function), ("done".into(), false));
+    let why = house.ask(&format!("queue why {task}")).to_string();
+    assert!(why.contains("`pay 0` may have lost only its answer, and so may 2 more"), "{why}");
 }

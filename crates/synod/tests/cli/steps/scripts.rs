@@ -346,7 +346,7 @@ synod step kid --spawn q --body kid >&2
 bash -o pipefail -c 'synod step kid --gather | synod step sum -- wc -l'"#;
     drain(&house, script);
     std::fs::write(house.path().join("mended"), "").unwrap();
-    house.ask(&format!("queue retry {task} --force"));
+    house.ask(&format!("queue retry {task} --force --keep"));
     let said = drain(&house, script);
     assert!(state(&house, &task).0 == "dead" && said.err.contains("has succeeded since"), "{said:?}");
 }

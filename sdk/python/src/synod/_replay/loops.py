@@ -97,6 +97,12 @@ def _errors(run: Run, error: BaseException) -> list[BaseException]:
     return [*chain(error), *(chain(context) if context and id(context) not in run.raised else ())]
 
 
+def _was_interrupted(run: Run, scope: Scope) -> bool:
+    """Whether an earlier worker may have been killed in this step, after it had sent its key."""
+    is_first = scope.call is not None and scope.call.seen <= run.resumed_at
+    return bool(run.task._claimed.interrupted) and scope.has_read_key and is_first
+
+
 def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
     """Whether a step that fails with this error, or one inside of it, shows signs of a lost answer."""
     if isinstance(error, FatalError):
@@ -105,7 +111,8 @@ def is_in_doubt(run: Run, scope: Scope, error: BaseException) -> bool:
         return True
     errors, last_try = _errors(run, error), scope.call and scope.call.last_try
     statuses = set(map(reruns.status_of, errors))
-    if last_try and is_marked({**last_try, "state": "failed"}) and statuses & SAY_NOTHING:
+    is_repeat = bool(last_try and is_marked({**last_try, "state": "failed"})) or _was_interrupted(run, scope)
+    if is_repeat and statuses & SAY_NOTHING:
         return True
     if not scope.has_read_key or 429 in statuses or any(map(reruns.is_declined, errors)):
         return False

@@ -191,6 +191,9 @@ class ClaimTask(Record):
     begun_by: str | None = None
     """The agent that last suspended or parked the task, if its lease was bound to a session. A failed attempt clears this."""
 
+    interrupted: int | None = None
+    """1 if a holder has lost its lease since the last record, so that the next step may already have had its effect."""
+
 
 class ClaimReply(Reply):
     """The reply to `queue.claim`."""
@@ -1662,6 +1665,9 @@ class Queue(Handle):
         occurrence: int | None = None,
         inside: str | None = None,
         force: bool = False,
+        children: Literal["keep", "replace"] | None = None,
+        again: Sequence[str] | None = None,
+        keep: bool = False,
     ) -> RetryReply:
         """Retry dead or cancelled tasks.
 
@@ -1673,8 +1679,11 @@ class Queue(Handle):
             occurrence: The step's position among the steps with this name, from 1. Default 1.
             inside: The path of the enclosing step, such as `agent#1/tool#2`.
             force: Go on although the task, its parent or a descendant may have compensated.
+            children: What to do with children that have made calls after their cancel. A retry that meets some is refused without it.
+            again: Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done.
+            keep: With `force`: no result that has followed the failure is outdated.
         """
-        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None)
+        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
 
     def pause(
         self,
@@ -2469,9 +2478,12 @@ class AsyncQueue(AsyncHandle):
         occurrence: int | None = None,
         inside: str | None = None,
         force: bool = False,
+        children: Literal["keep", "replace"] | None = None,
+        again: Sequence[str] | None = None,
+        keep: bool = False,
     ) -> RetryReply:
         """Retry dead or cancelled tasks. See `Queue.retry`."""
-        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None)
+        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
 
     async def pause(
         self,

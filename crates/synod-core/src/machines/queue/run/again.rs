@@ -3,7 +3,7 @@
 use super::super::*;
 use super::rows::Details;
 use super::turn::{is_lost, is_release_before};
-use super::undone::NEW_KEYS;
+use super::undone::{NEW_KEYS, UNDONE_NOTHING};
 use crate::machines::{hold, let_go};
 use crate::refusal::{self, Reason};
 use crate::rules::Rules;
@@ -27,7 +27,8 @@ impl Queues {
         }
         if resumes && self.has_compensated(task) {
             return Err(refusal::conflict(format!(
-                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone; {NEW_KEYS}"
+                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone; {NEW_KEYS}{}",
+                if rules.asks_before_retries() { UNDONE_NOTHING } else { "" }
             )));
         }
         self.cancel_step(task)
@@ -35,12 +36,7 @@ impl Queues {
             .into_iter()
             .for_each(|number| self.delete_step(task, number));
         let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
-        let is_strict = is_strict || has_given_up;
-        self.reopen(
-            task,
-            rules,
-            Reopening { escaped: &escaped, is_strict, by_operator: true, ..Reopening::default() },
-        );
+        self.reopen(task, rules, Reopening::by_retry(&escaped, is_strict || has_given_up));
         self.with_course(task, |course| {
             (course.forgiven, course.is_retried, course.outage) = (0, true, None)
         });
@@ -170,13 +166,14 @@ impl Queues {
             }
             self.with_course(task, |course| course.cancel = None);
         }
-        let Course { is_strict, warnings, .. } = self.course(task);
-        // Without `force`, that warning ends with advice.
-        let is_forced = |warning: &str| warning.contains(REOPENED) && warning.ends_with("its failure");
-        let is_reordered = is_strict && warnings.iter().any(|it| is_forced(it));
+        let Course { is_strict, is_forced, warnings, .. } = self.course(task);
+        // Older rules have left only a warning. Without `force`, that ends with advice.
+        let says_so = |warning: &str| warning.contains(REOPENED) && warning.ends_with("its failure");
+        let is_reordered = is_forced || is_strict && warnings.iter().any(|it| says_so(it));
         if is_reordered && !retry.force && cx.settings.rules().forces_strict_tasks() {
             return Err(refusal::conflict(format!(
-                "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; check those with `synod queue steps {task}`, and add `--force`"
+                "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; check those with `synod queue steps {task}`, and add `--force`{}",
+                if is_forced { ", or repeat only this step with `--again`" } else { "" }
             )));
         }
         let is_inside =
@@ -259,6 +256,23 @@ impl Queues {
                 ..Course::default()
             };
         });
+        self.drop_steps(cx, task, first, reason, out);
+        self.with_run(task, |run| run.restarts = run.restarts.saturating_add(1));
+        if self.tables.extras.has(task) {
+            self.with_extra(task, |extra| extra.answered = None);
+        }
+        self.forget_result(task);
+    }
+
+    /// Deletes the steps from this number on, with their children and output.
+    pub(super) fn drop_steps(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        first: u32,
+        reason: &str,
+        out: &mut Out,
+    ) {
         let dropped: Vec<_> = self
             .steps_after(task, first - 1)
             .filter(|(_, row)| !is_release_before(row, first))
@@ -276,14 +290,9 @@ impl Queues {
             self.with_run(task, |run| run.asking = 0);
             self.hide_question(task);
         }
-        self.with_run(task, |run| run.restarts = run.restarts.saturating_add(1));
-        if self.tables.extras.has(task) {
-            self.with_extra(task, |extra| extra.answered = None);
-        }
-        self.forget_result(task);
     }
 
-    fn forget_result(&mut self, task: Serial) {
+    pub(in super::super) fn forget_result(&mut self, task: Serial) {
         self.tables.doers.del(task);
         let Tables { results, notes, answers, bytes, .. } = &mut self.tables;
         for of in [results, notes, answers] {

@@ -6,6 +6,7 @@
 
 use super::super::*;
 use super::rows::Course;
+use synod_values::steps::REOPENED;
 
 /// How many warnings of a task are kept: the newest ones.
 const WARNINGS_MAX: usize = 5;
@@ -82,10 +83,14 @@ impl Queues {
     }
 
     pub(in super::super) fn warn(&mut self, task: Serial, warning: &str) {
-        self.with_course(task, |Course { warnings, .. }| {
+        self.with_course(task, |Course { warnings, is_forced, .. }| {
             warnings.retain(|known| **known != *warning);
             warnings.push(warning.into());
-            warnings.drain(..warnings.len().saturating_sub(WARNINGS_MAX));
+            if warnings.len() > WARNINGS_MAX {
+                // Workers learn from this one that no replay can follow all records.
+                let needed = warnings.iter().rposition(|it| *is_forced && it.contains(REOPENED));
+                warnings.remove(usize::from(needed == Some(0)));
+            }
         });
     }
 

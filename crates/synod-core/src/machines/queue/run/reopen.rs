@@ -23,8 +23,8 @@ use synod_values::steps::REOPENED;
 const NAMED_MAX: usize = 3;
 
 /// A recorded failure that a replay would get.
-struct Failure {
-    number: u32,
+pub(super) struct Failure {
+    pub number: u32,
     order: Option<u32>,
     causes: Vec<u32>,
     is_followed: bool,
@@ -44,6 +44,12 @@ pub(in super::super) struct Reopening<'r> {
     pub by_operator: bool,
     /// Only those inside of the step with this path.
     pub inside: &'r str,
+}
+
+impl<'r> Reopening<'r> {
+    pub(super) fn by_retry(escaped: &'r [u32], is_strict: bool) -> Self {
+        Reopening { escaped, is_strict, by_operator: true, ..Reopening::default() }
+    }
 }
 
 /// What follows from a failed attempt.
@@ -140,6 +146,12 @@ impl Queues {
 
     /// Reopens failures by the first two rules, and returns the numbers of their outcomes.
     pub(in super::super) fn reopen(&mut self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<u32> {
+        let failures = self.reopenable(task, rules, how);
+        self.reopen_all(task, &failures);
+        failures.iter().filter_map(|failure| failure.order).collect()
+    }
+
+    pub(super) fn reopenable(&self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<Failure> {
         let mut failures = self.failures(task, how.inside, how.is_strict, rules);
         failures.retain(|failure| how.by_operator || !failure.needs_operator);
         for failure in &mut failures {
@@ -148,8 +160,7 @@ impl Queues {
         let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
         let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
         failures.retain(|failure| !failure.is_followed || !how.is_strict && failure.is_in(&escaped));
-        self.reopen_all(task, &failures);
-        failures.iter().filter_map(|failure| failure.order).collect()
+        failures
     }
 
     /// Lets the retry that follows go past the failures of a saga.
@@ -171,6 +182,22 @@ impl Queues {
             let failures = self.failures(task, "", false, rules);
             self.reopen_all(task, &failures);
         }
+    }
+
+    /// Reopens the failures of the steps with these numbers and their causes, although the program has handled them.
+    pub(super) fn reopen_handled(&mut self, task: Serial, numbers: &BTreeSet<u32>, rules: Rules) {
+        let mut failures = self.failures(task, "", true, rules);
+        let named = failures.iter().filter(|it| numbers.contains(&it.number)).filter_map(|it| it.order);
+        let meant = with_causes(&failures, named);
+        failures.retain(|failure| failure.is_in(&meant));
+        failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
+        self.reopen_all(task, &failures);
+    }
+
+    /// Whether a failure that calls had followed was reopened, so that its step is recorded after them.
+    pub(super) fn is_out_of_order(&self, task: Serial) -> bool {
+        let is_reopened = |course: &Course| course.warnings.iter().any(|it| it.contains(REOPENED));
+        self.tables.courses.get(task).is_some_and(is_reopened)
     }
 
     fn note_needs_force(&mut self, task: Serial, failure: &Failure) {

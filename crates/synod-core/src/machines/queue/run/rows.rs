@@ -75,6 +75,8 @@ record! {
         owes_repeat: bool,
         /// Whether its cancel has stopped waiting for a step that keeps failing.
         has_waited: bool,
+        /// Whether `force` has reopened a failure that results had followed.
+        is_forced: bool,
     }
     /// A payload in the log.
     #[derive(Copy)]

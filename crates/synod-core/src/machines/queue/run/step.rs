@@ -193,7 +193,7 @@ impl Queues {
         self.steps_named(task, inside, name, occurrence.or(Some(1))).find(|(_, row)| row.kind == kind)
     }
 
-    pub(super) fn steps_after(
+    pub(in super::super) fn steps_after(
         &self,
         task: Serial,
         after: u32,

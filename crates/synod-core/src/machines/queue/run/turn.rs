@@ -82,9 +82,33 @@ impl Queues {
         }
     }
 
-    /// Refuses to repeat an ended task from a step that its replay would reach with the record of a hold, but without the key.
+    /// The holds whose blocks contain the step with this number.
     ///
     /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
+    fn holds_around(&self, task: Serial, first: u32, rules: Rules) -> Vec<(u32, &StepRow)> {
+        let mut held = Vec::new();
+        for (number, row) in
+            self.steps_after(task, 0).filter(|(number, row)| *number < first || is_release_before(row, first))
+        {
+            match row.details.as_ref().and_then(|details| details.fence) {
+                Some(fence) if !is_of_conversation(&row.name, rules) => {
+                    held.push((steps::release(fence.0), (number, row)))
+                }
+                _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
+            }
+        }
+        held.into_iter().map(|(_, hold)| hold).collect()
+    }
+
+    /// Lets a task that goes on at the step with this number wait again for the keys that it had there.
+    pub(super) fn lose_keys_before(&mut self, task: Serial, first: u32, rules: Rules) {
+        let holds: Vec<u32> = self.holds_around(task, first, rules).iter().map(|it| it.0).collect();
+        for number in holds {
+            self.tables.steps.edit(&(task, number)).into_iter().for_each(lose);
+        }
+    }
+
+    /// Refuses to repeat an ended task from a step that its replay would reach with the record of a hold, but without the key.
     pub(super) fn check_keys(
         &self,
         task: Serial,
@@ -92,18 +116,7 @@ impl Queues {
         name: &str,
         rules: Rules,
     ) -> Result<(), Refusal> {
-        let mut held = Vec::new();
-        for (_, row) in
-            self.steps_after(task, 0).filter(|(number, row)| *number < first || is_release_before(row, first))
-        {
-            match row.details.as_ref().and_then(|details| details.fence) {
-                Some(fence) if !is_of_conversation(&row.name, rules) => {
-                    held.push((steps::release(fence.0), row))
-                }
-                _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
-            }
-        }
-        let Some((_, hold)) = held.first() else { return Ok(()) };
+        let Some(&(_, hold)) = self.holds_around(task, first, rules).first() else { return Ok(()) };
         Err(refusal::conflict(format!(
             "`{name}` would run without the key `{}`; {}, or add `--force`",
             hold.name,

@@ -12,6 +12,9 @@ const LOOKS_MAX: usize = 10_000;
 const NAMED_MAX: usize = 10;
 /// Ends the advice for `--from` after a compensation.
 pub(super) const NEW_KEYS: &str = "`--from` repeats all later effects, with new idempotency keys";
+/// Follows that after a cancel.
+pub(super) const UNDONE_NOTHING: &str =
+    "; if it has undone nothing, name the first step of its handler, and add `--force`";
 
 impl Queues {
     pub(in super::super) fn check_retry(
@@ -134,9 +137,32 @@ impl Queues {
             );
         }
         match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {
-            true => format!("{}, from the first step that it has undone; {NEW_KEYS}", plain(" --from STEP")),
-            false => self.check_lost_keys(task, rules).map_or_else(|no| no.text.to_string(), |()| plain("")),
+            true => format!(
+                "{}, from the first step that it has undone; {NEW_KEYS}{}",
+                plain(" --from STEP"),
+                if rules.asks_before_retries() { UNDONE_NOTHING } else { "" }
+            ),
+            false => match (self.check_lost_keys(task, rules), self.handled_failure(task, rules)) {
+                (Err(no), _) => no.text.to_string(),
+                (Ok(()), Some(name)) => format!(
+                    "{}; that keeps the failures which it has handled, such as that of `{name:.60}`; to repeat them with their keys, add `--force`, and `--again STEP` for each",
+                    plain("")
+                ),
+                (Ok(()), None) => plain(""),
+            },
         }
+    }
+
+    /// The first failed step of a strict task that has died of an error of its own.
+    fn handled_failure(&self, task: Serial, rules: Rules) -> Option<Box<str>> {
+        self.tables
+            .courses
+            .get(task)
+            .filter(|it| it.is_strict && it.is_stuck && rules.asks_before_retries())?;
+        let opened = self.opened(task);
+        let mut rows = opened.steps_after(task, 0).map(|(_, row)| row);
+        rows.find(|row| row.has_failed() && !row.is_again() && row.inside.is_none())
+            .map(|row| row.name.clone())
     }
 
     /// Sentences about what an ended task has left open below it.
@@ -148,10 +174,10 @@ impl Queues {
         if all.len() > NAMED_MAX {
             say(format!("there are {} such tasks below it", all.len()));
         }
-        if let replaced @ [first, ..] = &self.replaced_by_retry(task)[..] {
+        if let handled @ [first, ..] = &self.handled_cancels(task)[..] {
             say(format!(
-                "a retry replaces the children that have handled their cancel ({}, the first is task {first}), and repeats their steps with new idempotency keys; check that they have undone all their work",
-                replaced.len()
+                "it has children that have handled their cancel ({}, the first is task {first}); a retry takes them up with `--children replace` if they have undone their work, and with `--children keep` if they have undone nothing",
+                handled.len()
             ));
         }
         for (child, warning) in self.doubts_below(task).into_iter().take(NAMED_MAX) {
@@ -159,8 +185,8 @@ impl Queues {
         }
     }
 
-    /// The children of a dead or cancelled task that a retry does not continue, because they have compensated.
-    fn replaced_by_retry(&self, task: Serial) -> Vec<Serial> {
+    /// The children of a dead or cancelled task that have made calls after their cancel.
+    fn handled_cancels(&self, task: Serial) -> Vec<Serial> {
         if !matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
             return Vec::new();
         }

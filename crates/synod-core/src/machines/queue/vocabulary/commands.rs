@@ -261,6 +261,12 @@ verbs! {
             inside: Option<&'a str> [1..=4000],
             /// Go on although the task, its parent or a descendant may have compensated.
             force: bool,
+            /// What to do with children that have made calls after their cancel. A retry that meets some is refused without it.
+            children: Option<Children>,
+            /// Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done.
+            again: Vec<&'a str> [0..=100],
+            /// With `force`: no result that has followed the failure is outdated.
+            keep: bool,
         } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
         /// Pause a queue: no task can be claimed until `resume`.

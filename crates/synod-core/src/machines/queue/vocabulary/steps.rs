@@ -28,6 +28,16 @@ choice! {
 }
 
 choice! {
+    /// What a retry does with children that have handled their cancel.
+    pub enum Children {
+        /// They have undone nothing, and go on with their records and idempotency keys.
+        Keep = "keep",
+        /// They have undone their work, and new children repeat it with new idempotency keys.
+        Replace = "replace",
+    }
+}
+
+choice! {
     /// How an SDK has encoded the result of a step.
     pub enum StepForm {
         /// JSON with the names of its types.

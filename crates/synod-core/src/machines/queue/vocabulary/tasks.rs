@@ -144,6 +144,8 @@ record! {
         baggage: Option<Box<str>>,
         /// The agent that last suspended or parked the task, if its lease was bound to a session. A failed attempt clears this.
         begun_by: Option<Box<str>>,
+        /// 1 if a holder has lost its lease since the last record, so that the next step may already have had its effect.
+        interrupted: Option<u8>,
     }
     /// The time of an `attend` is over; send the next.
     pub struct Attended {}

@@ -1,0 +1,264 @@
+"""A retry asks what the node cannot know. A bank that takes each idempotency key once judges the answers."""
+
+import itertools
+from collections import Counter
+from contextlib import suppress
+from typing import Any
+
+import pytest
+from test_cancelled_trees import TREE
+from test_sagas import SAGA, fail
+from test_steps import Form, ended
+from workers import both, working
+
+import synod
+from synod import Client, Task
+
+
+class Bank:
+    def __init__(self) -> None:
+        self.entries = dict[str, tuple[str, int]]()
+
+    def book(self, key: str, name: str, amount: int) -> None:
+        assert self.entries.setdefault(key, (name, amount)) == (name, amount)
+
+    def balances(self) -> dict[str, int]:
+        sums = Counter[str]()
+        for name, amount in self.entries.values():
+            sums[name] += amount
+        return dict(sums)
+
+
+@both
+@pytest.mark.parametrize("choice", ["keep", "replace"])
+@pytest.mark.parametrize("end", ["cancel", "death"])
+def test_each_member_of_a_retried_tree_pays_once(client: Client, form: Form, choice: Any, end: str) -> None:
+    bank, stops, waiting = Bank(), list[int](), set[str]()
+    members = [name for name in TREE if name != "t"]
+
+    async def handle(task: Any, wait: Any) -> None:
+        name = task.body
+
+        def arrive() -> bool:
+            waiting.add(name)
+            if stops and waiting.issuperset(TREE):
+                client.queue.cancel(root) if end == "cancel" else client.queue.signal(root, "stop")
+            return bool(stops)
+
+        if name != "t":
+            await wait(task.step("pay", lambda: bank.book(task.step_key, name, 1)))
+        try:
+            children = [await wait(task.spawn("work", one)) for one in TREE if one[:-1] == name]
+            await wait(task.step(f"arrive {len(stops)}", arrive))
+            if stops:
+                await wait(task.receive("stop"))
+                raise synod.FatalError("a bad deployment")
+            await wait(task.gather(children))
+        except synod.TaskCancelled:
+            if name != "t":
+                amount = 0 if choice == "keep" else -1
+                await wait(task.step("handle", lambda: bank.book(task.step_key, name, amount)))
+            raise
+
+    stops.append(1)
+    root = client.queue.push("work", "t").task
+    with working(client, form(handle), concurrency=4, cancel_grace=600):
+        ended(client, root)
+        for event in client.events(after="0", event="queue.pushed"):
+            ended(client, event.data["task"])
+            if not (waiting := waiting - {client.queue.show(event.data["task"]).body}):
+                break
+        stops.clear()
+        assert "--children keep" in " ".join(client.queue.why(root).because)
+        for force in False, True:
+            with pytest.raises(synod.ConflictError, match=r"with `handle` \(tasks: 2,"):
+                client.queue.retry(root, force=force)
+        client.queue.retry(root, children=choice)
+        assert ended(client, root).state == "done"
+    assert bank.balances() == dict.fromkeys(members, 1)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("choice", ["keep", "replace"])
+def test_a_retry_asks_about_the_children_of_a_child_that_goes_on(client: Client, choice: Any, strict: bool) -> None:
+    bank, cancels = Bank(), itertools.count()
+
+    def handle(task: Task) -> None:
+        if task.body < 2:
+            return task.gather([task.spawn("work", task.body + 1)]) and None
+        task.step("pay", lambda: bank.book(task.step_key, "order", 1))
+        try:
+            task.step("stop", lambda: next(cancels) or client.queue.cancel(root).index)
+            task.sleep("pause", 0.01)
+        except synod.TaskCancelled:
+            task.step("handle", lambda: bank.book(task.step_key, "order", 0 if choice == "keep" else -1))
+            raise
+
+    root = client.queue.push("work", 0).task
+    with working(client, handle, strict=strict, cancel_grace=600):
+        assert ended(client, root).state == "cancelled"
+        with pytest.raises(synod.ConflictError, match="--children keep"):
+            client.queue.retry(root)
+        client.queue.retry(root, children=choice)
+        assert (ended(client, root).state, bank.balances()) == ("done", {"order": 1})
+
+
+@pytest.mark.parametrize("reads", [False, True])
+def test_a_child_that_goes_on_inside_of_a_hold_needs_its_key_again(client: Client, reads: bool) -> None:
+    bank, fences = Bank(), list[int]()
+
+    def handle(task: Task) -> None:
+        if not task.body:
+            return task.gather([task.spawn("work", "child")]) and None
+        task.step("pay", lambda: bank.book(task.step_key, "order", 1))
+        with task.hold("stock") as fence:
+            task.step("read", int) if reads else None
+            if not fences:
+                fences.append(fence)
+                client.queue.cancel(root)
+            task.sleep("pause", 0.01)
+            task.step("write", lambda: fences.append(fence))
+
+    root = client.queue.push("work", attempts_max=1).task
+    with working(client, handle, **SAGA):
+        assert ended(client, root).state == "cancelled"
+        client.queue.retry(root)
+        end = ended(client, root)
+    assert bank.balances() == {"order": 1}
+    if reads:
+        assert (end.state, "has lost the key `stock`" in end.history[-1].reason, fences[1:]) == ("dead", True, [])
+    else:
+        assert (end.state, fences[1] > fences[0]) == ("done", True)
+
+
+@both
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("is_late", [False, True])
+def test_force_asks_whether_a_report_is_outdated(client: Client, form: Form, strict: bool, is_late: bool) -> None:
+    bank, faults = Bank(), {1}
+
+    async def handle(task: Any, wait: Any) -> Any:
+        def pay(item: int) -> None:
+            bank.book(task.step_key, str(item), 1)
+            fail() if item in faults else None
+
+        errors = list[OSError]()
+        for item in range(5):
+            try:
+                await wait(task.with_options(retries=0).step(f"pay {item}", pay, item))
+            except OSError as error:
+                errors.append(error)
+        paid = await wait(task.step("report", int, 5 - len(errors)))
+        if errors:
+            raise RuntimeError("some payments have failed") from errors[0]
+        return paid
+
+    task = client.queue.push("work").task
+    with working(client, form(handle), strict=strict):
+        assert ended(client, task).state == "dead"
+        faults.clear()
+        with pytest.raises(synod.ConflictError, match="the results of `report` in task"):
+            client.queue.retry(task, force=True)
+        with pytest.raises(synod.NotFoundError, match="no step `reprot`"):
+            client.queue.retry(task, force=True, again=["reprot"])
+        if is_late:
+            client.queue.retry(task, force=True, keep=True)
+            assert ended(client, task).result == 4
+            with pytest.raises(synod.ConflictError, match="only this step with `--again`"):
+                client.queue.retry(task, from_="report")
+        client.queue.retry(task, force=not is_late, again=["report"])
+        assert (ended(client, task).result, bank.balances()) == (5, dict.fromkeys("01234", 1))
+    assert "keeps its record" not in " ".join(client.queue.why(task).because)
+
+
+@both
+@pytest.mark.parametrize("end", ["done", "dead"])
+@pytest.mark.parametrize("place", ["step", "nested", "child"])
+def test_again_repeats_the_failures_that_a_batch_has_handled(client: Client, form: Form, place: str, end: str) -> None:
+    bank, faults = Bank(), {1, 3}
+
+    async def handle(task: Any, wait: Any) -> Any:
+        def pay(item: int) -> None:
+            bank.book(task.step_key, str(item), 1)
+            fail() if item in faults else None
+
+        async def bill(item: int) -> None:
+            if place == "child":
+                await wait(task.gather([await wait(task.spawn("work", [item], name=f"pay {item}"))]))
+            elif place == "nested":
+                await wait(task.step(f"pay {item}", lambda: task.step("inner", pay, item)))
+            else:
+                await wait(task.step(f"pay {item}", pay, item))
+
+        if task.body:
+            return await wait(task.with_options(retries=0).step("pay", pay, *task.body))
+        paid = 0
+        for item in range(5):
+            with suppress(OSError, synod.FailedError):
+                await bill(item)
+                paid += 1
+        if await wait(task.step("report", int, paid)) < 5 and end == "dead":
+            raise RuntimeError("some payments have failed")
+        return paid
+
+    task, failed = client.queue.push("work", attempts_max=2, backoff_ms=0).task, ["pay 1", "pay 3"]
+    with working(client, form(handle), strict=True):
+        assert ended(client, task).state == end
+        assert ("such as that of `pay 1`" in " ".join(client.queue.why(task).because)) == (end == "dead")
+        faults.clear()
+        with pytest.raises(synod.ConflictError, match="add `--force`"):
+            client.queue.retry(task, again=failed)
+        with pytest.raises(synod.ConflictError, match="the results of `report`"):
+            client.queue.retry(task, again=failed, force=True)
+        client.queue.retry(task, again=[*failed, "report"], force=True)
+        assert (ended(client, task).result, bank.balances()) == (5, dict.fromkeys("01234", 1))
+
+
+def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: Client) -> None:
+    def handle(task: Task) -> None:
+        errors = list[OSError]()
+        for item in range(3):
+            try:
+                task.step("pay", lambda number: number or fail(), item)
+                task.step("ship", int, item)
+            except OSError as error:
+                errors.append(error)
+        raise errors[0]
+
+    with working(client, handle, strict=True):
+        ended(client, task := client.queue.push("work").task)
+    with pytest.raises(synod.ConflictError, match=r"of `ship` .* by position"):
+        client.queue.retry(task, force=True)
+    for name in "pay", "ship":
+        with pytest.raises(synod.ConflictError, match=f"several steps named `{name}`"):
+            client.queue.retry(task, force=True, again=[name])
+
+
+def test_again_is_only_for_a_task_that_has_repeated_a_failure(client: Client) -> None:
+    with working(client, lambda task: task.step("pay", int)):
+        ended(client, task := client.queue.push("work").task)
+    with pytest.raises(synod.ConflictError, match="no result is outdated"):
+        client.queue.retry(task, again=["pay"])
+    assert client.queue.show(task).state == "done"
+
+
+def test_later_warnings_do_not_bring_the_checks_of_a_forced_task_back(client: Client) -> None:
+    faults = {0}
+
+    def handle(task: Task) -> None:
+        errors = list[OSError]()
+        for item in range(8):
+            try:
+                task.step(f"pay {item}", lambda number, _: number in faults and fail(), item, len(errors))
+            except OSError as error:
+                errors.append(error)
+        for error in errors:
+            raise error
+        task.sleep("pause", 1.5)
+
+    with working(client, handle, strict=True):
+        ended(client, task := client.queue.push("work").task)
+        faults.clear()
+        client.queue.retry(task, force=True)
+        assert ended(client, task).state == "done"
+    assert "is tried again, although" in " ".join(client.queue.why(task).because)
