@@ -312,6 +312,7 @@ impl Rules {
     }
 
     /// A retry asks before it replaces a child that has handled its cancel, or keeps a result that may be outdated.
+    /// Failed steps that it does not forget keep their idempotency keys, and replaced children are not retried.
     pub fn asks_before_retries(self) -> bool {
         self.0 >= 29
     }

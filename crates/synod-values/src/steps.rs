@@ -2,6 +2,8 @@
 
 /// Words of the node's warning that it has reopened a failure which calls had followed. No replay can follow all records then.
 pub const REOPENED: &str = "is tried again, although";
+/// Words of the refusal to retry a task that another one has replaced.
+pub const REPLACED: &str = "a retry above it has put a new task in its place";
 /// Words of a worker's warning about a step that may have had its effect.
 pub const LOST_ANSWER: &str = "may have lost only its answer";
 

@@ -1,6 +1,7 @@
 """A retry asks what the node cannot know. A bank that takes each idempotency key once judges the answers."""
 
 import itertools
+import sys
 from collections import Counter
 from contextlib import suppress
 from typing import Any
@@ -71,10 +72,15 @@ def test_each_member_of_a_retried_tree_pays_once(client: Client, form: Form, cho
         stops.clear()
         assert "--children keep" in " ".join(client.queue.why(root).because)
         for force in False, True:
-            with pytest.raises(synod.ConflictError, match=r"with `handle` \(tasks: 2,"):
+            with pytest.raises(synod.ConflictError, match=r"tasks: 2, .* descendants with `handle` and 3 more"):
                 client.queue.retry(root, force=force)
         client.queue.retry(root, children=choice)
         assert ended(client, root).state == "done"
+    left = [one.task for one in client.queue.list(queue="work", state="cancelled")]
+    assert len(left) == (len(members) if choice == "replace" else 0)
+    for task in left:
+        with pytest.raises(synod.ConflictError, match="a new task in its place"):
+            client.queue.retry(task, from_="pay")
     assert bank.balances() == dict.fromkeys(members, 1)
 
 
@@ -227,7 +233,7 @@ def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: 
 
     with working(client, handle, strict=True):
         ended(client, task := client.queue.push("work").task)
-    with pytest.raises(synod.ConflictError, match=r"of `ship` .* by position"):
+    with pytest.raises(synod.ConflictError, match=r"of `ship` and 1 more like it .* by position"):
         client.queue.retry(task, force=True)
     for name in "pay", "ship":
         with pytest.raises(synod.ConflictError, match=f"several steps named `{name}`"):
@@ -237,7 +243,7 @@ def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: 
 def test_again_is_only_for_a_task_that_has_repeated_a_failure(client: Client) -> None:
     with working(client, lambda task: task.step("pay", int)):
         ended(client, task := client.queue.push("work").task)
-    with pytest.raises(synod.ConflictError, match="no result is outdated"):
+    with pytest.raises(synod.ConflictError, match="`pay` is not outdated"):
         client.queue.retry(task, again=["pay"])
     assert client.queue.show(task).state == "done"
 
@@ -262,3 +268,141 @@ def test_later_warnings_do_not_bring_the_checks_of_a_forced_task_back(client: Cl
         client.queue.retry(task, force=True)
         assert ended(client, task).state == "done"
     assert "is tried again, although" in " ".join(client.queue.why(task).because)
+
+
+@both
+@pytest.mark.parametrize("way", ["from", "again", "cancel"])
+def test_a_failed_step_keeps_its_key_when_later_steps_get_new_ones(client: Client, form: Form, way: str) -> None:
+    bank, faults, statements = Bank(), {"1", "2"}, dict[str, int]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def pay(item: str) -> None:
+            bank.book(task.step_key, item, 1)
+            if item in faults:
+                client.queue.cancel(task.id) if way == "cancel" else None
+                raise ConnectionError
+
+        def report(paid: int) -> None:
+            statements.setdefault(task.step_key, paid)
+
+        paid, options = 0, task.with_options(retries=int(way == "cancel"), backoff=3600 if faults else 0)
+        try:
+            for item in "012":
+                with suppress(ConnectionError):
+                    await wait(options.step(f"pay {item}", pay, item))
+                    paid += 1
+        finally:
+            if way == "cancel" and faults and sys.exc_info()[0] is synod.TaskCancelled:
+                await wait(task.step("notify", int))
+        await wait(task.step("report", report, paid))
+
+    with working(client, form(handle), **SAGA):
+        ended(client, task := client.queue.push("work").task)
+        faults.clear()
+        if way == "cancel":
+            assert "`pay 1` may have lost only the answer" in " ".join(client.queue.why(task).because)
+            client.queue.retry(task, from_="notify", force=True)
+        elif way == "from":  # No result follows the failures then, so they are tried again.
+            client.queue.retry(task, from_="report")
+        else:
+            client.queue.retry(task, again=["pay 1", "pay 2", "report"], force=True)
+        assert ended(client, task).state == "done"
+    assert (bank.balances(), [*statements.values()][-1]) == (dict.fromkeys("012", 1), 3)
+
+
+@pytest.mark.parametrize("place", ["step", "child"])
+def test_again_keeps_the_other_calls_inside_of_a_page(client: Client, place: str) -> None:
+    bank, faults = Bank(), {1}
+
+    def handle(task: Task) -> Any:
+        def pay(item: int) -> int:
+            bank.book(task.step_key, str(item), 1)
+            return fail() if item in faults else 1
+
+        def page(first: int) -> int:
+            paid = 0
+            for item in range(first, first + 3):
+                with suppress(OSError, synod.FailedError):
+                    if place == "child":
+                        paid += task.gather([task.spawn("work", [item], name=f"pay {item}")])[0]
+                    else:
+                        paid += task.step(f"pay {item}", pay, item)
+            return paid
+
+        if task.body:
+            return task.with_options(retries=0).step("pay", pay, *task.body)
+        return task.step("total", sum, [task.step(f"page {first}", page, first) for first in (0, 3)])
+
+    with working(client, handle, strict=True):
+        ended(client, task := client.queue.push("work").task)
+        faults.clear()
+        names = ["page 0#1/pay 1"]
+        for name, asked in ("page 0", "add `--again 'page 0'`"), ("total", "the results of `total`"):
+            with pytest.raises(synod.ConflictError, match=asked):
+                client.queue.retry(task, force=True, again=names)
+            names.append(name)
+        client.queue.retry(task, force=True, again=names)
+        assert (ended(client, task).result, bank.balances()) == (6, dict.fromkeys("012345", 1))
+        with pytest.raises(synod.ConflictError, match="`page 3#1/pay 3` and 2 more like it"):
+            client.queue.retry(task, again=["page 3"])
+        client.queue.retry(task, again=["page 3"], keep=True)
+        assert (ended(client, task).result, bank.balances()) == (6, dict.fromkeys("012345", 1))
+
+
+@pytest.mark.parametrize("grace", [None, 600])
+def test_a_saga_is_not_rewound_past_the_lost_answer_of_its_child(client: Client, grace: int | None) -> None:
+    def handle(task: Task) -> None:
+        def book() -> None:
+            raise ConnectionError(task.step_key)
+
+        if task.body:
+            task.with_options(retries=0).step("book", book)
+        task.step("deposit", int)
+        try:
+            task.gather([task.spawn("work", "flat")])
+        except synod.FailedError:
+            task.step("refund", int)
+            raise
+
+    with working(client, handle, strict=True, cancel_grace=grace):
+        ended(client, task := client.queue.push("work").task)
+    child = next(one.child for one in client.queue.steps(task) if one.child)
+    assert f"in task {child}, below it, `book` may have lost" in " ".join(client.queue.why(task).because)
+    client.queue.retry(task)
+    with pytest.raises(synod.ConflictError, match="would not get a new result"):
+        client.queue.retry(child)
+    with working(client, handle, strict=True, cancel_grace=grace):
+        assert ended(client, task).state == "dead"
+    with pytest.raises(synod.ConflictError, match="`book` may have lost only the answer"):
+        client.queue.retry(task, from_="deposit")
+    client.queue.retry(task, from_="deposit", force=True)
+    with pytest.raises(synod.ConflictError, match="a new task in its place"):
+        client.queue.retry([child, task], force=True)
+    assert client.queue.retry(child, force=True).tasks == [child]
+
+
+def test_a_parent_is_warned_that_it_keeps_the_first_result_of_its_child(client: Client) -> None:
+    with working(client, lambda task: task.step("fee", int) if task.body else task.gather([task.spawn("work", 1)])):
+        ended(client, task := client.queue.push("work").task)
+    client.queue.retry(next(one.child for one in client.queue.steps(task)), from_="fee")
+    assert "keeps the first result of its child" in " ".join(client.queue.why(task).because)
+
+
+def test_force_repeats_more_failures_than_an_attempt_can_name(client: Client) -> None:
+    faults = set(range(1_001))
+
+    def handle(task: Task) -> None:
+        errors = list[OSError]()
+        for item in range(1_002):
+            try:
+                task.step(f"pay {item}", lambda number: number in faults and fail(), item)
+            except OSError as error:
+                errors.append(error)
+        if errors:
+            raise ExceptionGroup("payments", errors)  # noqa: F821
+
+    with working(client, handle, strict=True):
+        client.queue.await_(task := client.queue.push("work").task, wait_ms=120_000)
+        faults.clear()
+        client.queue.retry(task, force=True)
+        assert client.queue.await_(task, wait_ms=120_000).state == "done"

@@ -951,7 +951,7 @@ def test_a_retry_continues_a_child_that_its_parent_would_replace(
         task = client.queue.push("work").task
         assert ended(client, task).state == "dead"
         if retries_child:
-            client.queue.retry(child := next(one.child for one in client.queue.steps(task)))
+            client.queue.retry(child := next(one.child for one in client.queue.steps(task)), force=True)
             assert ended(client, child).state == "done"
             client.queue.retry(task)
             assert ended(client, task).state == "dead"

@@ -269,6 +269,20 @@ test("a forced batch makes its report again", async (context) => {
   assert.deepEqual([(await ended(synod, task)).result, keys.slice(3)], [3, [keys[1]]]);
 });
 
+test("a failed step keeps its key when later steps get new ones", async (context) => {
+  const { synod } = connect();
+  const [keys, reports] = [/** @type {string[]} */ ([]), new Set()];
+  working(context, synod, async (task) => {
+    await task.step("pay", ({ key }) => keys.push(key) > 1 || Promise.reject(new Error("socket hang up"))).catch(() => null);
+    await task.step("report", ({ key }) => reports.add(key).size);
+  }, { strict: true, cancelGraceMs: 600_000 });
+  const { task } = await synod.queue.push("work", null);
+  await ended(synod, task);
+  await assert.rejects(synod.queue.retry(task, { from: "pay" }), /`pay` may have lost only the answer/);
+  await synod.queue.retry(task, { from: "report" });
+  assert.deepEqual([(await ended(synod, task)).state, keys.slice(1), reports.size], ["done", [keys[0]], 2]);
+});
+
 test("a rate limit says nothing about a step that was killed", async (context) => {
   for (const isKilled of [false, true]) {
     const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];
@@ -310,7 +324,7 @@ test("a retry continues a child that its parent would replace", async (context) 
     assert.equal((await ended(synod, task)).state, "dead");
     if (retriesChild) {
       const child = Number((await synod.queue.steps(task)).steps?.[0]?.child);
-      await synod.queue.retry(child);
+      await synod.queue.retry(child, { force: true });
       assert.equal((await ended(synod, child)).state, "done");
       await synod.queue.retry(task);
       assert.equal((await ended(synod, task)).state, "dead");

@@ -738,6 +738,7 @@ export interface QueueStepsStep {
   hold_fence?: number;
   title?: string;
   bookkeeping: boolean;
+  restarts?: number;
   result_base64?: string;
   result_redacted?: boolean;
 }
@@ -1099,6 +1100,7 @@ export interface QueueStep {
   release?: number;
   settled?: QueueFinishUsage;
   discard?: number[];
+  in_doubt?: boolean;
 }
 
 export interface QueueSuspend {

@@ -140,6 +140,8 @@ pub struct Replay {
     pub cancel: Option<(u64, Key)>,
     /// Whether the node has yet to hear of the waits, or may end one of them now.
     pub has_new_waits: bool,
+    /// For the steps that have failed before a retry gave the others new idempotency keys.
+    pub restarts: HashMap<Key, u64>,
     /// The versions that the task follows, by the names of their steps.
     pub versions: HashMap<String, u64>,
     /// Whether a departure from the records is still reported.
@@ -173,6 +175,7 @@ impl Replay {
                 let unclaimed = self.unclaimed.entry(record.inside.clone()).or_default();
                 unclaimed.insert(record.number.unwrap_or(0), Key::of(&record));
             }
+            self.restarts.extend(record.restarts.map(|restarts| (Key::of(&record), restarts)));
             self.add(record);
         }
     }

@@ -313,6 +313,7 @@ impl Run {
             self.with(|state| state.replay.entered.insert(call.key.path()));
         }
         queue::Step {
+            in_doubt: about[IN_DOUBT] == true,
             result: Some(about),
             failed: true,
             causes,
@@ -356,7 +357,8 @@ impl RunningStep {
     /// A key for outside services that is the same in every try, and new after a restart or a retry from a step.
     pub async fn key(&self) -> Result<String, Failure> {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
-        let restarts = task.grant["restarts"].as_u64().unwrap_or(0);
+        let own = self.run().with(|state| state.replay.restarts.get(&self.key).copied());
+        let restarts = own.or(task.grant["restarts"].as_u64()).unwrap_or(0);
         if let Some(repeat) = self.repeat.clone() {
             self.run().stop(repeat).await;
         }

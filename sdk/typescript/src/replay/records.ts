@@ -61,6 +61,8 @@ export class Records {
   readonly released = new Map<number, number>();
   /** The records by the numbers of their calls' outcomes. */
   readonly byOrder = new Map<number | undefined, Shown>();
+  /** By id: for the steps that have failed before a retry gave the others new idempotency keys. */
+  readonly restarts = new Map<string, number>();
   cancel?: Shown;
   highest = 0;
   /** The newest outcome of earlier runs. */
@@ -76,6 +78,7 @@ export class Records {
     const expected = last?.name.startsWith(VERSION) && last.result ? last : undefined;
     for (const record of [...records].reverse()) {
       this.add(record);
+      if (record.restarts !== undefined) this.restarts.set(idOf(record), record.restarts);
       if (record.name.startsWith(VERSION) && typeof record.result === "number")
         this.versions.set(record.name, record.result);
       if (!this.earlier.has(record.inside)) this.earlier.set(record.inside, []);

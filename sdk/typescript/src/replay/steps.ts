@@ -323,14 +323,16 @@ class Tries {
     this.badReply = run.checks.badReply(error, this.call.inner!.path);
     const kind = verdict(error);
     const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
+    const marks = marksOf(step, error);
     const fields = {
       result: {
         ...described(error),
         stale: staleAfter(step, error),
-        ...marksOf(step, error),
+        ...marks,
         undoes: step.scope.hasFailedUndo || undefined,
       },
       failed: true,
+      inDoubt: marks.inDoubt,
       causes: run.checks.causes(error).map(({ order }) => order!),
       strict: run.terms.strict,
       discard: this.call.hasRetries ? this.discarded(error, isLast) : undefined,

@@ -666,6 +666,8 @@ export interface StepsStep {
   title?: string;
   /** With `all`: an SDK keeps it for its own use. */
   bookkeeping: boolean;
+  /** With `all`: the `restarts` for its idempotency key, if they are not those of the claim. */
+  restarts?: number;
 }
 
 /** With `transcript`: its entries, oldest first. */
@@ -1098,7 +1100,7 @@ export interface RetryOptions {
   force?: boolean | undefined;
   /** What to do with children that have made calls after their cancel. A retry that meets some is refused without it. */
   children?: "keep" | "replace" | undefined;
-  /** Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done. */
+  /** Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key. */
   again?: string[] | undefined;
   /** With `force`: no result that has followed the failure is outdated. */
   keep?: boolean | undefined;
@@ -1174,6 +1176,8 @@ export interface StepOptions {
   settled?: FinishUsage | undefined;
   /** With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again. */
   discard?: number[] | undefined;
+  /** With `failed`: it may have had its effect, for example because only its answer was lost. */
+  inDoubt?: boolean | undefined;
 }
 
 /** The named arguments of `queue.suspend`. */

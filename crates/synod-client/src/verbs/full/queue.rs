@@ -163,7 +163,7 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
     force: bool = "Go on although the task, its parent or a descendant may have compensated.",
     children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it.",
-    again: Vec<String> = "Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done.",
+    again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
     keep: bool = "With `force`: no result that has followed the failure is outdated.",
 } }
 
@@ -209,6 +209,7 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     release: Option<u64> = "Also release the exclusive key that the task holds with this fence.",
     settled: Option<FinishUsage> = "Usage that the step's calls have already settled. It is shown with the step, and not counted again.",
     discard: Vec<u64> = "With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.",
+    in_doubt: bool = "With `failed`: it may have had its effect, for example because only its answer was lost.",
 } }
 
 verb! { "Suspend a task that you hold while it sleeps, or waits for a signal or for its children. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."

@@ -380,7 +380,7 @@ impl Queues {
     ) -> Result<State, Refusal> {
         if self.cancel_step(task).is_some() {
             if cx.settings.rules().keeps_cancels() && !self.has_compensated(task) {
-                self.warn(task, "no step has followed its cancel; if the cancel has stopped a compensation, make those steps `shielded`");
+                self.warn(task, run::UNFOLLOWED);
             }
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return Ok(State::Cancelled);

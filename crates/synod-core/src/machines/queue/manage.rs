@@ -136,8 +136,8 @@ impl Queues {
             return Err(refusal::invalid("`from` and `again` exclude each other; send one of them"));
         }
         for &task in retry.tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
-            if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || retry.from.is_some()))
-            {
+            let redoes = retry.from.is_some() || !retry.again.is_empty();
+            if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || redoes)) {
                 self.check_retry(task, retry, cx.settings.rules())?;
             }
         }
@@ -178,6 +178,7 @@ impl Queues {
                 self.check_lost_keys(task, cx.settings.rules())?;
             }
             if is_redone {
+                self.warn_parent(task, cx.settings.rules());
                 self.forget_result(task);
             }
             self.retry_one(cx, task, out)?;
@@ -185,7 +186,7 @@ impl Queues {
                 self.settle_steps(task, retry, &before, cx.settings.rules())?;
             }
             if asks {
-                self.settle_children(cx, task, retry.children, out)?;
+                self.settle_children(cx, task, retry, out)?;
             }
             reply.tasks.push(task);
         }

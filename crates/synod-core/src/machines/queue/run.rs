@@ -13,16 +13,18 @@
 //! - Only unfinished tasks wait for exclusive keys. Only they and lingering leases hold them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks, signals and entries.
 //!
-//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `undone` and `choices` (what a retry refuses and asks), `show`, `check`.
+//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `undone`, `handled`, `outdated` and `doubts` (what a retry refuses and asks), `show`, `check`.
 
 mod again;
 mod cancel;
 #[cfg(debug_assertions)]
 mod check;
 mod child;
-mod choices;
+mod doubts;
+mod handled;
 mod linger;
 mod order;
+mod outdated;
 mod output;
 mod pack;
 mod question;
@@ -40,6 +42,7 @@ mod turn;
 mod undone;
 mod wait;
 
+pub(super) use cancel::UNFOLLOWED;
 pub(super) use question::check_details;
 pub(super) use reopen::{Reopening, Sequel, unhandled};
 pub(super) use rows::{

@@ -9,6 +9,7 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use synod_client::steps::REPLACED;
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -85,6 +86,15 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     let mut compensating = BTreeSet::new();
     let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
     while let Some(batch) = batches.pop() {
+        // For a single task, `force` would overrule the refusal.
+        if let ("retry", [task]) = (name, batch)
+            && space
+                .call("queue", "why", &json!({"task": task}))
+                .await
+                .is_ok_and(|why| why.to_string().contains(REPLACED))
+        {
+            continue;
+        }
         fields["tasks"] = json!(batch);
         match space.call("queue", name, &fields).await {
             Ok(reply) => {

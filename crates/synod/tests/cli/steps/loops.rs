@@ -478,3 +478,50 @@ fn a_restart_with_a_new_body_is_a_new_round_and_keeps_the_count_of_lost_answers(
     let why = house.ask(&format!("queue why {task}")).to_string();
     assert!(why.contains("`pay 0` may have lost only its answer, and so may 2 more"), "{why}");
 }
+
+#[test]
+fn a_failed_step_keeps_its_key_when_later_steps_get_new_ones() {
+    let (house, books) = (&House::open(), &Mutex::new(Vec::new()));
+    let book = |step: synod_client::RunningStep| async move {
+        let key = step.key().await?;
+        books.lock().unwrap().push(key);
+        if books.lock().unwrap().len() == 1 { Err(Failure::new("connection reset")) } else { Ok(()) }
+    };
+    let function = |run: Run| async move {
+        let paid = run.step("pay", book).await;
+        run.step("report", book).await.and(paid)
+    };
+    let recover = |task: &str, work: &dyn Fn()| {
+        work();
+        let why = house.ask(&format!("queue why {task}")).to_string();
+        assert!(why.contains("`pay` may have lost only the answer"), "{why}");
+        house.ask(&format!("queue retry {task} --from report"));
+        work();
+        assert_eq!(end_of(house, task).0, "done");
+    };
+    let task = push(house);
+    recover(&task, &|| drop(run_to_its_end(house, &task, function)));
+    let script = r#"book='echo $SYNOD_STEP_KEY >> keys; [ $(wc -l < keys) != 1 ]'; status=0
+        synod step pay -- sh -c "$book" || status=$?; synod step report -- sh -c "$book"; exit $status"#;
+    recover(&push(house), &|| drop(drain_with(house, &["--strict"], script)));
+    for keys in [books.lock().unwrap().clone(), house.lines("keys")] {
+        assert_eq!((keys.len(), keys[0] == keys[2], keys[1] == keys[3]), (4, true, false));
+    }
+}
+
+#[test]
+fn a_retry_by_filters_leaves_a_replaced_child_alone() {
+    let house = &House::open();
+    let task = push(house);
+    let script = r#"[ "$body" = top ] || exec synod step book --retries 0 -- sh -c 'echo >> books; ls mended'
+        synod step kid --spawn q --body kid; synod step kid --gather"#;
+    drain(house, script);
+    std::fs::write(house.path().join("mended"), "").unwrap();
+    house.ask(&format!("queue retry {task} --from kid"));
+    drain(house, script);
+    let other = push(house);
+    let claimed = &house.ask("queue claim q")["tasks"][0];
+    house.ask(&format!("queue fail {other} {} --fatal", claimed["fence"]));
+    assert_eq!(house.ask("queue retry --queue q --force")["tasks"].to_string(), format!("[{other}]"));
+    assert_eq!((end_of(house, &task).0, house.lines("books").len()), ("done".into(), 2));
+}

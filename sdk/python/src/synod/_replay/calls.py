@@ -25,7 +25,7 @@ from .._values.types import Shapes, read, sendable
 from . import failures, keys, loops, questions, reruns, results, stale, timeouts, warned
 from .machine import Phase
 from .nodes import owner_key
-from .records import CANCEL, OWN, key_of
+from .records import CANCEL, IN_DOUBT, OWN, key_of
 from .run import Run
 from .steps import (
     BETWEEN_TRIES,
@@ -376,6 +376,8 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     failure = failures.described(error)
     fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
     failure.update(loops.marks(run, scope, error))
+    if IN_DOUBT in failure:
+        fields["in_doubt"] = True
     if scope.has_failed_undo:
         failure[UNDOES] = True
         run.records.entered.add(scope.path)  # Its next try must get the cancel inside, also in this execution.

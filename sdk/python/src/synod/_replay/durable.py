@@ -188,7 +188,8 @@ class Steps(_Calls):
         return task._key_of(scope.call.key)
 
     def _key_of(self, key: Key) -> str:
-        task, restarts = self._own, self._own._claimed.restarts or 0
+        task = self._own
+        restarts = task._run.records.restarts.get(key, task._claimed.restarts or 0)
         if task._claimed.old_keys and not key.inside:
             return digest_of([task._space_id(is_old=True), task.id, restarts, key.name, key.occurrence])[:32]
         step = f"/{key.path}" if key.inside else f"{key.occurrence} {key.name}"

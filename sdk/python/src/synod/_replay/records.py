@@ -103,6 +103,8 @@ class Records:
         """For each node with such a call in it, also in a subgraph, the first."""
         self.unclear: dict[Key, Fields] = {}
         """The failures that may have had their effect, and that no try has replaced."""
+        self.restarts = {key_of(record): record["restarts"] for record in earlier if "restarts" in record}
+        """For the steps that have failed before a retry gave the others new idempotency keys."""
         unmarked: list[Key] = []
         for record in _reopened(earlier):
             self.add(key := key_of(record), record)

@@ -955,6 +955,9 @@ class StepsStep(Record):
     bookkeeping: bool = False
     """With `all`: an SDK keeps it for its own use."""
 
+    restarts: int | None = None
+    """With `all`: the `restarts` for its idempotency key, if they are not those of the claim."""
+
 
 class StepsTranscript(Record):
     """With `transcript`: its entries, oldest first."""
@@ -1680,7 +1683,7 @@ class Queue(Handle):
             inside: The path of the enclosing step, such as `agent#1/tool#2`.
             force: Go on although the task, its parent or a descendant may have compensated.
             children: What to do with children that have made calls after their cancel. A retry that meets some is refused without it.
-            again: Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done.
+            again: Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
             keep: With `force`: no result that has followed the failure is outdated.
         """
         return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
@@ -1818,6 +1821,7 @@ class Queue(Handle):
         release: int | None = None,
         settled: FinishUsage | None = None,
         discard: Sequence[int] | None = None,
+        in_doubt: bool = False,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease.
 
@@ -1844,8 +1848,9 @@ class Queue(Handle):
             release: Also release the exclusive key that the task holds with this fence.
             settled: Usage that the step's calls have already settled. It is shown with the step, and not counted again.
             discard: With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.
+            in_doubt: With `failed`: it may have had its effect, for example because only its answer was lost.
         """
-        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard)
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None)
 
     def suspend(
         self,
@@ -2568,9 +2573,10 @@ class AsyncQueue(AsyncHandle):
         release: int | None = None,
         settled: FinishUsage | None = None,
         discard: Sequence[int] | None = None,
+        in_doubt: bool = False,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease. See `Queue.step`."""
-        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard)
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None)
 
     async def suspend(
         self,

@@ -227,6 +227,7 @@ StepsStep {
     hold_fence: Option<u64> = "The fence of its exclusive key.",
     title: Option<String> = "With `all`: its name without hashes and ids, if that differs.",
     bookkeeping: bool = "With `all`: an SDK keeps it for its own use.",
+    restarts: Option<u64> = "With `all`: the `restarts` for its idempotency key, if they are not those of the claim.",
 } }
 
 record! { "The reply to `queue.steps`."

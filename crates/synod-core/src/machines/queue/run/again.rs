@@ -1,6 +1,7 @@
 //! What a retry or a restart does to the steps of a task, and to the step that spawned it.
 
 use super::super::*;
+use super::cancel::UNFOLLOWED;
 use super::rows::Details;
 use super::turn::{is_lost, is_release_before};
 use super::undone::{NEW_KEYS, UNDONE_NOTHING};
@@ -40,6 +41,9 @@ impl Queues {
         self.with_course(task, |course| {
             (course.forgiven, course.is_retried, course.outage) = (0, true, None)
         });
+        if rules.asks_before_retries() && resumes {
+            self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(UNFOLLOWED)));
+        }
         self.unpin(task);
         let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return Ok(()) };
         self.unseal(parent);
@@ -190,8 +194,32 @@ impl Queues {
         if !retry.force && cx.settings.rules().repeats_whole_blocks() {
             self.check_keys(task, first, name, cx.settings.rules())?;
         }
+        if cx.settings.rules().asks_before_retries() {
+            if !retry.force && (is_strict || self.has_grace(task)) {
+                self.check_doubts(task, first)?;
+            }
+            let children = self.steps_after(task, first - 1).filter_map(|(_, row)| row.child());
+            children.collect::<Vec<_>>().into_iter().for_each(|child| self.note_replaced(child));
+        }
+        self.warn_parent(task, cx.settings.rules());
         self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
         Ok(())
+    }
+
+    /// Before a done child runs again.
+    pub(in super::super) fn warn_parent(&mut self, task: Serial, rules: Rules) {
+        let Some(&Owner { parent, step, .. }) =
+            self.tables.owners.get(task).filter(|_| rules.asks_before_retries())
+        else {
+            return;
+        };
+        let row = self.opened(parent).tables.steps.get(&(parent, step)).cloned();
+        if row.is_some_and(|row| row.state == StepState::Done && row.child() == Some(task)) {
+            self.warn(
+                parent,
+                &format!("it keeps the first result of its child, task {task}, which was retried since"),
+            );
+        }
     }
 
     /// The lowest number of a step and of those inside of it. A step that has not ended has only those.
@@ -252,12 +280,19 @@ impl Queues {
             *course = Course {
                 grace_ms: course.grace_ms,
                 is_renewed: course.is_renewed,
+                is_strict: course.is_strict && cx.settings.rules().asks_before_retries(),
+                is_replaced: course.is_replaced,
+                has_doubted: course.has_doubted,
                 cancel: course.cancel.take(),
                 ..Course::default()
             };
         });
         self.drop_steps(cx, task, first, reason, out);
-        self.with_run(task, |run| run.restarts = run.restarts.saturating_add(1));
+        if cx.settings.rules().asks_before_retries() {
+            self.renew_keys(task);
+        } else {
+            self.with_run(task, |run| run.restarts = run.restarts.saturating_add(1));
+        }
         if self.tables.extras.has(task) {
             self.with_extra(task, |extra| extra.answered = None);
         }

@@ -17,6 +17,10 @@ const CANCEL: &str = "(cancel)";
 /// Follows the name of a step in a warning. The SDKs use the same words.
 pub(super) const BETWEEN_TRIES: &str = "was cancelled between two tries";
 
+/// The warning for a task that ends after its cancel without another step.
+pub(in super::super) const UNFOLLOWED: &str =
+    "no step has followed its cancel; if the cancel has stopped a compensation, make those steps `shielded`";
+
 const UNHANDLED: &str =
     "its grace period ended before it had compensated; raise `cancel_grace`, and retry it";
 

@@ -21,6 +21,8 @@ use synod_values::steps::REOPENED;
 
 /// How many of the calls that followed a failure a warning names.
 const NAMED_MAX: usize = 3;
+/// How many causes a failed attempt can name. With that many, all its failures count.
+const CAUSES_MAX: usize = 1_000;
 
 /// A recorded failure that a replay would get.
 pub(super) struct Failure {
@@ -170,8 +172,9 @@ impl Queues {
             && rules.forces_strict_tasks()
         {
             let mut failures = self.failures(task, "", true, rules);
+            let is_cut = escaped.len() >= CAUSES_MAX && rules.asks_before_retries();
             let escaped = with_causes(&failures, escaped);
-            failures.retain(|failure| failure.is_in(&escaped));
+            failures.retain(|failure| is_cut || failure.is_in(&escaped));
             self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
@@ -188,7 +191,13 @@ impl Queues {
     pub(super) fn reopen_handled(&mut self, task: Serial, numbers: &BTreeSet<u32>, rules: Rules) {
         let mut failures = self.failures(task, "", true, rules);
         let named = failures.iter().filter(|it| numbers.contains(&it.number)).filter_map(|it| it.order);
-        let meant = with_causes(&failures, named);
+        let mut meant = with_causes(&failures, named);
+        // A step that has failed of one of them would hide it from the replay.
+        for failure in &failures {
+            if failure.causes.iter().any(|cause| meant.contains(cause)) {
+                meant.extend(failure.order);
+            }
+        }
         failures.retain(|failure| failure.is_in(&meant));
         failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
         self.reopen_all(task, &failures);

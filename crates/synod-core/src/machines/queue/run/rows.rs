@@ -77,6 +77,10 @@ record! {
         has_waited: bool,
         /// Whether `force` has reopened a failure that results had followed.
         is_forced: bool,
+        /// Whether a retry of its parent has put a new child in its place.
+        is_replaced: bool,
+        /// Whether a step has ever failed in doubt.
+        has_doubted: bool,
     }
     /// A payload in the log.
     #[derive(Copy)]
@@ -134,6 +138,10 @@ record! {
         is_last: bool,
         /// The fence of its exclusive key.
         fence: Option<Fence>,
+        /// The `restarts` in its idempotency key, if it has failed before they rose.
+        restarts: Option<u32>,
+        /// Whether it may have had its effect although it has failed.
+        is_in_doubt: bool,
     }
     /// The step that spawned a task.
     #[derive(Copy)]

@@ -50,6 +50,7 @@ fn shown(number: u32, row: &StepRow, list: &ListSteps<'_>) -> StepShown {
         hold_fence: details.fence,
         title: title(row).filter(|_| list.all),
         bookkeeping: list.all && row.kind == StepKind::Step && titles::is_bookkeeping(&row.name),
+        restarts: details.restarts.filter(|_| list.all),
     }
 }
 

@@ -55,13 +55,17 @@ impl Queues {
             usage.unwrap_or_default().add_to(&mut sums);
             usage = Some(Usage::of(&sums));
         }
-        let tries = failed.and_then(|number| self.tables.steps.get(&(task, number))?.details.as_ref()?.tries);
+        let earlier = failed.and_then(|number| self.tables.steps.get(&(task, number))?.details.as_deref());
+        let (tries, restarts) = earlier.map_or((None, None), |it| (it.tries, it.restarts));
+        // A cancel that ends the pause before the next try says nothing about the last one.
+        let stays_in_doubt = earlier.is_some_and(|it| it.is_in_doubt) && self.cancel_step(task).is_some();
         failed.into_iter().for_each(|number| self.delete_step(task, number));
         let mut details =
             Details { usage, digest: step.digest.map(Into::into), form, tries, ..Details::default() };
         if step.failed {
             details.tries = Some(tries.unwrap_or(0).saturating_add(1));
             (details.causes, details.is_last) = (step.causes.clone(), step.last);
+            (details.restarts, details.is_in_doubt) = (restarts, step.in_doubt || stays_in_doubt);
         }
         let began = Millis(cx.now().0.saturating_sub(step.took_ms.unwrap_or(0)));
         let row = StepRow::open(StepKind::Step, step.name, step.occurrence, began).with(details);
@@ -82,6 +86,9 @@ impl Queues {
             result,
         );
         if step.failed {
+            if step.in_doubt {
+                self.with_course(task, |course| course.has_doubted = true);
+            }
             let checked = self.with_run(task, |run| {
                 run.committed = committed;
                 run.checked

@@ -5,6 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
+use synod_values::steps::REPLACED;
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -23,6 +24,13 @@ impl Queues {
         retry: &Retry<'_>,
         rules: Rules,
     ) -> Result<(), Refusal> {
+        let is_meant = retry.force && retry.tasks.len() == 1;
+        if self.is_replaced(task) && !is_meant && (retry.from.is_some() || self.undoing_since(task).is_none())
+        {
+            return Err(conflict(format!(
+                "task {task} may do its work twice, because {REPLACED}; if no other task does that work, retry it alone with `--force`"
+            )));
+        }
         let Course { has_given_up, is_strict, .. } = self.course(task);
         // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
         match (has_given_up && retry.from.is_none(), is_strict, retry.force) {
@@ -82,7 +90,11 @@ impl Queues {
         let &Owner { parent, step, .. } =
             self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?;
         let is_guarded = rules.guards_all_children() || self.has_grace(task);
-        self.course(parent).grace_ms.filter(|_| is_guarded)?;
+        if !(is_guarded && self.has_grace(parent)
+            || rules.asks_before_retries() && self.course(parent).has_given_up)
+        {
+            return None;
+        }
         let opened = self.opened(parent);
         let row =
             opened.tables.steps.get(&(parent, step)).filter(|row| row.has_failed() && !row.is_again())?;
@@ -127,12 +139,20 @@ impl Queues {
             return plain("");
         }
         let is_cancelling = self.is_cancelling(task);
+        if self.is_replaced(task) && self.undoing_since(task).is_none() {
+            return REPLACED.into();
+        }
         if let Some(parent) = self.left_behind_by(task, rules) {
-            return format!("its parent has gone on without it; see `synod why {parent}`");
+            let own = if self.has_given_up(task) {
+                "; it keeps its own failure until you retry it with `--force`"
+            } else {
+                ""
+            };
+            return format!("its parent has gone on without it; see `synod why {parent}`{own}");
         }
         if self.has_given_up(task) && rules.forces_strict_tasks() {
             return format!(
-                "if it has undone nothing, {}, which keeps all keys; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
+                "if it has undone nothing, {}, which repeats the failed steps with their keys; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
                 plain(" --force")
             );
         }
@@ -179,6 +199,15 @@ impl Queues {
                 "it has children that have handled their cancel ({}, the first is task {first}); a retry takes them up with `--children replace` if they have undone their work, and with `--children keep` if they have undone nothing",
                 handled.len()
             ));
+        }
+        if !self.is_unfinished(task) {
+            let children = self.tables.spawned.under(task).take(LOOKS_MAX).map(|(_, child, _)| child);
+            for child in children.filter(|child| self.has_given_up(*child)).take(NAMED_MAX) {
+                say(format!(
+                    "its child, task {child}, has acted on a failure, and a retry of its parent does not go past that; see `synod why {child}`"
+                ));
+            }
+            self.why_doubts(task, say);
         }
         for (child, warning) in self.doubts_below(task).into_iter().take(NAMED_MAX) {
             say(format!("warning of task {child}, below it: {warning}"));

@@ -263,7 +263,7 @@ verbs! {
             force: bool,
             /// What to do with children that have made calls after their cancel. A retry that meets some is refused without it.
             children: Option<Children>,
-            /// Steps to repeat with the same idempotency keys: failures that the task has handled, which need `force`, and results that those make outdated, such as a report. Works even if the task is done.
+            /// Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
             again: Vec<&'a str> [0..=100],
             /// With `force`: no result that has followed the failure is outdated.
             keep: bool,
@@ -379,6 +379,8 @@ verbs! {
             settled: Option<Usage>,
             /// With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.
             discard: Vec<u32> [0..=100],
+            /// With `failed`: it may have had its effect, for example because only its answer was lost.
+            in_doubt: bool,
         } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,

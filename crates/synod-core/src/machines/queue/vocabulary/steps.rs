@@ -248,6 +248,8 @@ record! {
         title: Option<Box<str>>,
         /// With `all`: an SDK keeps it for its own use.
         bookkeeping: bool,
+        /// With `all`: the `restarts` for its idempotency key, if they are not those of the claim.
+        restarts: Option<u32>,
     }
     /// A page of steps, in the order in which they were recorded.
     #[derive(Default)]

@@ -53,6 +53,8 @@ impl Step<'_> {
         let Step { task, fence, name, occurrence, .. } = *self;
         let input = steps::checksum(&json!(matches.words("cmd")).to_string()).into();
         let mut tries = recorded.as_ref().and_then(|it| it.tries).unwrap_or(0);
+        let restarts =
+            recorded.as_ref().and_then(|it| it.restarts).or(variable("SYNOD_RESTARTS")).unwrap_or(0);
         let kind = if matches.number("retries").is_some() { Kind::Final } else { Kind::Step };
         self.check_loop(&matches.words("cmd"), input, recorded.is_none()).await?;
         if let Some(recorded) = recorded.filter(|it| !it.reopened) {
@@ -97,7 +99,7 @@ impl Step<'_> {
             let (began, mut printed) = (Instant::now(), Vec::new());
             let limit = matches.span("timeout")?.map_or(Duration::MAX, Duration::from_millis);
             let status = tokio::select! {
-                ended = tokio::time::timeout(limit, self.run(matches, &path, (tries, hold), &mut printed)) => ended.unwrap_or(Ok(OVERDUE)),
+                ended = tokio::time::timeout(limit, self.run(matches, &path, (tries, restarts, hold), &mut printed)) => ended.unwrap_or(Ok(OVERDUE)),
                 () = self.abandoned(), if self.inside.is_none() => Ok(SUSPENDED),
             };
             // A step inside of it has given the task back.
@@ -132,6 +134,7 @@ impl Step<'_> {
                 "task": task, "fence": fence, "name": name, "occurrence": occurrence, "inside": self.inside,
                 "settled": settled, "input": input, "took_ms": began.elapsed().as_millis() as u64,
                 "failed": status != 0, "last": retries.is_some() && !goes_on, "strict": is_strict(),
+                "in_doubt": status != 0 && super::loops::is_in_doubt(&matches.words("cmd"), &printed),
                 "causes": inner.cause(Some(status.into()), false, false).as_slice(),
                 "seen": parallel.map(|it| it.order - 1).min(), "digest": read.map(|count| format!("{READS}{count}")),
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),
@@ -272,11 +275,11 @@ impl Step<'_> {
         &self,
         matches: &ArgMatches,
         path: &str,
-        (tries, hold): (u64, Option<u64>),
+        (tries, restarts, hold): (u64, u64, Option<u64>),
         printed: &mut Vec<u8>,
     ) -> Result<u8, Failure> {
         let Step { task, fence, name, occurrence, ref inside, .. } = *self;
-        let (cmd, restarts) = (matches.words("cmd"), variable("SYNOD_RESTARTS").unwrap_or(0));
+        let cmd = matches.words("cmd");
         let key =
             steps::key(&self.space.identity().await?, task, restarts, inside.as_deref(), name, occurrence);
         let mut command = tokio::process::Command::new(&cmd[0]);

@@ -34,6 +34,11 @@ fn names_key(word: &str) -> bool {
     word.contains(VARIABLE) || is_script && fs::read_to_string(word).is_ok_and(|text| text.contains(VARIABLE))
 }
 
+/// Whether a command that has failed with this output may have had its effect.
+pub fn is_in_doubt(cmd: &[String], printed: &[u8]) -> bool {
+    cmd.iter().any(|word| names_key(word)) && !doubts::is_refusal(&String::from_utf8_lossy(printed))
+}
+
 fn polls(name: &str) -> bool {
     doubts::words(name).iter().any(|word| POLLS.contains(&&**word))
 }

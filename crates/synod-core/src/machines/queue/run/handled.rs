@@ -1,0 +1,124 @@
+//! What a retry does with the children that have handled a cancel.
+//!
+//! One that has undone its work must be replaced, and any other would pay twice then.
+//! The node sees only that calls have followed the cancel, so the operator says which it is with `children`.
+
+use super::super::*;
+use super::outdated::examples;
+use super::reopen::Reopening;
+use crate::refusal::conflict;
+use crate::rules::Rules;
+
+/// How many descendants one retry looks at.
+const LOOKS_MAX: usize = 100_000;
+/// How many levels of pushes below a replaced task belong to its work.
+const DEPTH_MAX: usize = 200;
+
+impl Queues {
+    /// Continues or replaces the descendants that have handled a cancel, as far as this retry takes them up again.
+    pub(in super::super) fn settle_children(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        &Retry { children: choice, force, .. }: &Retry<'_>,
+        out: &mut Out,
+    ) -> Result<(), Refusal> {
+        let (mut left, mut open) = (self.revived_children(task, &[]), Vec::new());
+        let mut looks = 0..LOOKS_MAX;
+        while let (Some(child), Some(_)) = (left.pop(), looks.next()) {
+            if !matches!(self.state_of(child), Some(State::Dead | State::Cancelled)) {
+                continue;
+            }
+            self.unseal(child);
+            self.tables.unsealed.put(child);
+            if let Some(cancel) = self.cancel_step(child).filter(|_| self.follows_cancel(child)) {
+                let has_worked = self.steps_after(child, 0).next().is_some_and(|it| it.0 < cancel);
+                if self.is_cancelling(child) || !has_worked {
+                    self.note_replaced(child);
+                    continue;
+                }
+                if choice != Some(Children::Keep) && self.handlers(child).next().is_some() {
+                    open.push(child);
+                    continue;
+                }
+                self.forget_cancel(cx, child, cancel, out);
+            }
+            left.extend(self.revived_children(child, &self.reopened_by_retry(child, cx.settings.rules())));
+        }
+        if choice.is_none() && !open.is_empty() {
+            return Err(self.ask_about(task, open));
+        }
+        for child in open {
+            if !force {
+                self.check_doubts(child, 0)?;
+            }
+            self.note_replaced(child);
+        }
+        Ok(())
+    }
+
+    /// The answer holds for their descendants too, so the question names what those have done.
+    fn ask_about(&mut self, task: Serial, mut tasks: Vec<Serial>) -> Refusal {
+        tasks.sort_unstable();
+        let (children, mut next) = (tasks.len(), 0);
+        while let Some(&parent) = tasks.get(next).filter(|_| next < LOOKS_MAX) {
+            self.unseal(parent);
+            tasks.extend(self.tables.spawned.under(parent).map(|(_, child, _)| child));
+            next += 1;
+        }
+        let handlers = |tasks: &[Serial]| examples(tasks.iter().flat_map(|task| self.handlers(*task)));
+        let (own, below) = (handlers(&tasks[..children]), handlers(&tasks[children..]));
+        let below = if below.is_empty() { below } else { format!(", and their descendants with {below}") };
+        conflict(format!(
+            "children of task {task} (tasks: {children}, the first is {}) have handled their cancel with {own}{below}; if all have undone their work, add `--children replace`, which repeats it with new idempotency keys; if none has undone anything, add `--children keep`; otherwise first retry those that have undone nothing, as their `synod why` says",
+            tasks[0]
+        ))
+    }
+
+    /// Notes that a new child takes the place of a task.
+    pub(super) fn note_replaced(&mut self, task: Serial) {
+        if self.tables.tasks.has(task) {
+            if !self.tables.courses.has(task) {
+                self.tables.courses.put(task, Course::default());
+            }
+            self.with_course(task, |course| course.is_replaced = true);
+        }
+    }
+
+    /// Whether a new child has taken the place of this task, or of one that has led to it.
+    pub(super) fn is_replaced(&self, task: Serial) -> bool {
+        let is_replaced = |task| self.tables.courses.get(task).is_some_and(|course| course.is_replaced);
+        self.line_up_from(task).take(DEPTH_MAX).any(is_replaced)
+    }
+
+    /// The children of the steps that are reopened, and of those with these numbers.
+    fn revived_children(&self, task: Serial, numbers: &[u32]) -> Vec<Serial> {
+        let revived =
+            |(number, row): &(u32, &StepRow)| row.is_again() || numbers.binary_search(number).is_ok();
+        self.steps_after(task, 0).filter(revived).filter_map(|(_, row)| row.child()).collect()
+    }
+
+    /// The numbers of the steps that a plain retry would reopen, in their order.
+    fn reopened_by_retry(&self, task: Serial, rules: Rules) -> Vec<u32> {
+        let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
+        let how = Reopening::by_retry(&escaped, is_strict || has_given_up);
+        self.reopenable(task, rules, how).iter().map(|failure| failure.number).collect()
+    }
+
+    /// The calls that a program has made after it has got its cancel.
+    fn handlers(&self, task: Serial) -> impl Iterator<Item = &StepRow> {
+        let cancel = self.cancel_step(task).unwrap_or(u32::MAX);
+        let later = self.steps_after(task, 0).filter(move |(number, row)| {
+            *number > cancel
+                && row.seen.is_none_or(|seen| seen >= cancel)
+                && !row.name.starts_with("(release ")
+        });
+        later.map(|(_, row)| row)
+    }
+
+    /// Lets a task go on where its cancel has met it, with the same idempotency keys.
+    fn forget_cancel(&mut self, cx: &Context<'_>, task: Serial, cancel: u32, out: &mut Out) {
+        self.lose_keys_before(task, cancel, cx.settings.rules());
+        self.drop_steps(cx, task, cancel, "its parent is retried", out);
+    }
+}

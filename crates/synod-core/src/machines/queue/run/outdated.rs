@@ -1,0 +1,206 @@
+//! Repeats single steps of a task, and asks which results that makes outdated.
+//!
+//! A step that has followed a failure may be a sum, which must run again, or another effect, which must not.
+//! The node cannot tell them apart, so the operator names the first kind with `again`.
+
+use super::super::*;
+use crate::refusal::{conflict, not_found};
+use crate::rules::Rules;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How many steps a refusal names.
+const NAMED_MAX: usize = 5;
+const ANSWERS: &str = "add `--again STEP` for each that is outdated, such as a sum or a report, which repeats its effects with a new idempotency key; add `--keep` if none is outdated";
+
+/// What the items of a batch have in common: their names without the words that contain digits.
+fn series(name: &str) -> String {
+    let words = name.split(|letter: char| !letter.is_alphanumeric());
+    words.map(|word| if word.contains(char::is_numeric) { "0" } else { word }).collect::<Vec<_>>().join(" ")
+}
+
+/// How `again` names a step.
+fn address(row: &StepRow) -> String {
+    let path = row.path();
+    match row.inside {
+        None if row.occurrence == 1 => row.name.to_string(),
+        _ => path.strip_suffix("#1").unwrap_or(&path).to_owned(),
+    }
+}
+
+/// The first step of each series. Of too many series it names the last ones, where sums are.
+pub(super) fn examples<'r>(rows: impl IntoIterator<Item = &'r StepRow>) -> String {
+    let mut found = BTreeMap::<String, (usize, &StepRow, usize)>::new();
+    for (place, row) in rows.into_iter().enumerate() {
+        found.entry(series(&row.name)).or_insert((place, row, 0)).2 += 1;
+    }
+    let mut found: Vec<_> = found.into_values().collect();
+    found.sort_by_key(|it| it.0);
+    let hidden = found.len().saturating_sub(NAMED_MAX);
+    let named = found[hidden..].iter().map(|(_, row, count)| match count {
+        1 => format!("`{:.200}`", address(row)),
+        _ => format!("`{:.200}` and {} more like it", address(row), count - 1),
+    });
+    let others = (hidden > 0).then(|| format!("{hidden} others before them"));
+    named.chain(others).collect::<Vec<_>>().join(", ")
+}
+
+fn is_result(row: &StepRow) -> bool {
+    matches!(row.kind, StepKind::Step | StepKind::Child) && row.state == StepState::Done
+}
+
+impl Queues {
+    /// The numbers of the steps that are reopened.
+    pub(in super::super) fn reopened(&self, task: Serial) -> BTreeSet<u32> {
+        self.opened(task).steps_after(task, 0).filter(|(_, row)| row.is_again()).map(|it| it.0).collect()
+    }
+
+    /// Repeats the steps that `again` names. This retry has reopened those that are not among `before`.
+    pub(in super::super) fn settle_steps(
+        &mut self,
+        task: Serial,
+        retry: &Retry<'_>,
+        before: &BTreeSet<u32>,
+        rules: Rules,
+    ) -> Result<(), Refusal> {
+        let named = retry.again.iter().map(|name| self.named_step(task, retry.inside, name));
+        let (failed, results): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            named.collect::<Result<Vec<_>, _>>()?.into_iter().partition(|(_, row)| row.has_failed());
+        if let Some(row) = failed.values().find(|row| !row.is_again()).filter(|_| !retry.force) {
+            return Err(conflict(format!(
+                "task {task} has gone on after the failure of `{}`; if that has undone nothing, add `--force`",
+                address(row)
+            )));
+        }
+        self.forget_results(task, &results);
+        self.check_around(task, failed.values())?;
+        self.reopen_handled(task, &failed.keys().copied().collect(), rules);
+
+        let rows = || self.steps_after(task, 0);
+        let reopened = rows().filter(|(number, row)| row.is_again() && !before.contains(number));
+        let reopened: Vec<&StepRow> = reopened.map(|it| it.1).collect();
+        let scopes: BTreeSet<&str> = reopened.iter().flat_map(|row| row.scopes()).collect();
+        let (around, sums): (Vec<_>, Vec<_>) =
+            results.values().partition(|row| scopes.contains(&*row.path()));
+        let is_forced =
+            retry.force && self.check_followers(task, &reopened, &around, retry.keep || !sums.is_empty())?;
+        if let Some(row) = sums.first().filter(|_| !is_forced && !self.is_out_of_order(task)) {
+            return Err(conflict(format!(
+                "task {task} has repeated no failed step, so the result of `{}` is not outdated; name that step with `--again` too, or use `--from STEP`",
+                address(row)
+            )));
+        }
+        for outer in sums.iter().filter(|_| !retry.keep) {
+            let path = outer.path();
+            let is_inner = |row: &&StepRow| row.inside.as_ref().is_some_and(|it| **it == path);
+            let inner = rows().map(|it| it.1).filter(|row| is_result(row) && !row.name.starts_with('('));
+            let inner: Vec<_> = inner.filter(is_inner).collect();
+            if !inner.is_empty() && !sums.iter().any(is_inner) {
+                return Err(conflict(format!(
+                    "the results of {} in task {task} would stay; {ANSWERS}",
+                    examples(inner)
+                )));
+            }
+        }
+        self.with_course(task, |course| course.is_forced |= is_forced);
+        Ok(())
+    }
+
+    /// The step with this name or path that has a result or has failed.
+    fn named_step(&self, task: Serial, inside: Option<&str>, name: &str) -> Result<(u32, StepRow), Refusal> {
+        let has_ended = |(_, row): &(u32, &StepRow)| is_result(row) || row.has_failed();
+        let mut found: Vec<_> = self.steps_named(task, inside, name, None).filter(has_ended).collect();
+        if found.is_empty() {
+            let has_path = |path: String| path == name || path.strip_suffix("#1") == Some(name);
+            found.extend(self.steps_after(task, 0).filter(has_ended).find(|(_, row)| has_path(row.path())));
+        }
+        match found[..] {
+            [(number, row)] => Ok((number, row.clone())),
+            [] => Err(not_found(format!(
+                "task {task} has no step `{name}` that has ended; list its steps with `synod queue steps {task}`"
+            ))),
+            _ => Err(conflict(format!(
+                "task {task} has several steps named `{name}`; add the occurrence, as in `{name}#2`"
+            ))),
+        }
+    }
+
+    /// Forgets these results, but not the calls inside of them.
+    fn forget_results(&mut self, task: Serial, results: &BTreeMap<u32, StepRow>) {
+        for (number, row) in results {
+            row.child().into_iter().for_each(|child| self.note_replaced(child));
+            self.delete_step(task, *number);
+            let stale = format!("`{:.60}` keeps its record", row.name);
+            self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(&stale)));
+        }
+        if !results.is_empty() {
+            self.withdraw(task, 0, |own, _, chunk| own.is_unrecorded(task, chunk));
+            self.renew_keys(task);
+        }
+    }
+
+    /// Refuses to repeat a failure that no replay would reach.
+    fn check_around<'r>(
+        &self,
+        task: Serial,
+        failed: impl Iterator<Item = &'r StepRow>,
+    ) -> Result<(), Refusal> {
+        let scopes: BTreeMap<&str, &StepRow> =
+            failed.flat_map(|row| row.scopes().map(move |it| (it, row))).collect();
+        let ended = self
+            .steps_after(task, 0)
+            .map(|it| it.1)
+            .filter(|row| row.kind == StepKind::Step && !row.is_again());
+        let mut around =
+            ended.filter(|row| !row.has_failed()).filter_map(|row| Some((row, *scopes.get(&*row.path())?)));
+        match around.next() {
+            Some((outer, inner)) => Err(conflict(format!(
+                "`{}` is inside of a step that has a result; add `--again '{}'`, which runs its own code with a new idempotency key, and keeps the other calls inside of it",
+                address(inner),
+                address(outer)
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Asks about the results that have followed these failures, except for other items of a batch. True if there are any.
+    fn check_followers(
+        &self,
+        task: Serial,
+        reopened: &[&StepRow],
+        around: &[&StepRow],
+        is_answered: bool,
+    ) -> Result<bool, Refusal> {
+        let rows = || self.steps_after(task, 0);
+        // For each scope: its first such outcome, and the series of its batches.
+        let mut scopes = BTreeMap::<&str, (u32, BTreeSet<String>)>::new();
+        for row in reopened.iter().chain(around) {
+            for scope in [row.audience(), row.inside.as_deref().unwrap_or_default()] {
+                let (first, items) = scopes.entry(scope).or_insert((u32::MAX, BTreeSet::new()));
+                *first = row.order.unwrap_or(u32::MAX).min(*first);
+                items.insert(series(&row.name));
+            }
+        }
+        let scope = |row: &StepRow| scopes.get(row.inside.as_deref().unwrap_or_default());
+        let follows = |(number, row): &(u32, &StepRow)| {
+            is_result(row) && scope(row).is_some_and(|(first, _)| row.seen.unwrap_or(*number) >= *first)
+        };
+        let is_item = |row: &StepRow| scope(row).is_some_and(|(_, items)| items.contains(&series(&row.name)));
+        let followers = || rows().filter(follows).map(|it| it.1);
+        let open: Vec<_> = followers().filter(|row| !is_item(row) && !row.name.starts_with('(')).collect();
+        if open.is_empty() || is_answered {
+            return Ok(!around.is_empty() || followers().next().is_some());
+        }
+        let may_shift = open.iter().any(|row| row.occurrence > 1)
+            || rows().any(|(_, row)| is_item(row) && row.occurrence > 1 && row.kind == StepKind::Step);
+        let shift = match may_shift {
+            true => {
+                "; calls with one name get their records by position, so if a failure has skipped such a call, complete its item in a new task instead"
+            }
+            false => "",
+        };
+        Err(conflict(format!(
+            "the results of {} in task {task} were recorded after its failure, and would stay; {ANSWERS}{shift}",
+            examples(open)
+        )))
+    }
+}
