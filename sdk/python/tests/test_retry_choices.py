@@ -1,15 +1,16 @@
 """A retry asks what the node cannot know. A bank that takes each idempotency key once judges the answers."""
 
+import asyncio
 import itertools
 import sys
 from collections import Counter
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Any
 
 import pytest
 from test_cancelled_trees import TREE
 from test_sagas import SAGA, fail
-from test_steps import Form, ended
+from test_steps import Form, ended, happens
 from workers import both, working
 
 import synod
@@ -34,7 +35,7 @@ class Bank:
 @pytest.mark.parametrize("choice", ["keep", "replace"])
 @pytest.mark.parametrize("end", ["cancel", "death"])
 def test_each_member_of_a_retried_tree_pays_once(client: Client, form: Form, choice: Any, end: str) -> None:
-    bank, stops, waiting = Bank(), list[int](), set[str]()
+    bank, halts, waiting = Bank(), list[int](), set[str]()
     members = [name for name in TREE if name != "t"]
 
     async def handle(task: Any, wait: Any) -> None:
@@ -42,16 +43,16 @@ def test_each_member_of_a_retried_tree_pays_once(client: Client, form: Form, cho
 
         def arrive() -> bool:
             waiting.add(name)
-            if stops and waiting.issuperset(TREE):
+            if halts and waiting.issuperset(TREE):
                 client.queue.cancel(root) if end == "cancel" else client.queue.signal(root, "stop")
-            return bool(stops)
+            return bool(halts)
 
         if name != "t":
             await wait(task.step("pay", lambda: bank.book(task.step_key, name, 1)))
         try:
             children = [await wait(task.spawn("work", one)) for one in TREE if one[:-1] == name]
-            await wait(task.step(f"arrive {len(stops)}", arrive))
-            if stops:
+            await wait(task.step(f"arrive {len(halts)}", arrive))
+            if halts:
                 await wait(task.receive("stop"))
                 raise synod.FatalError("a bad deployment")
             await wait(task.gather(children))
@@ -61,7 +62,7 @@ def test_each_member_of_a_retried_tree_pays_once(client: Client, form: Form, cho
                 await wait(task.step("handle", lambda: bank.book(task.step_key, name, amount)))
             raise
 
-    stops.append(1)
+    halts.append(1)
     root = client.queue.push("work", "t").task
     with working(client, form(handle), concurrency=4, cancel_grace=600):
         ended(client, root)
@@ -69,7 +70,7 @@ def test_each_member_of_a_retried_tree_pays_once(client: Client, form: Form, cho
             ended(client, event.data["task"])
             if not (waiting := waiting - {client.queue.show(event.data["task"]).body}):
                 break
-        stops.clear()
+        halts.clear()
         assert "--children keep" in " ".join(client.queue.why(root).because)
         for force in False, True:
             with pytest.raises(synod.ConflictError, match=r"tasks: 2, .* descendants with `handle` and 3 more"):
@@ -271,28 +272,29 @@ def test_later_warnings_do_not_bring_the_checks_of_a_forced_task_back(client: Cl
 
 
 @both
-@pytest.mark.parametrize("way", ["from", "again", "cancel"])
+@pytest.mark.parametrize("way", ["from", "again", "cancel", "keep"])
 def test_a_failed_step_keeps_its_key_when_later_steps_get_new_ones(client: Client, form: Form, way: str) -> None:
     bank, faults, statements = Bank(), {"1", "2"}, dict[str, int]()
+    cancels = way in ("cancel", "keep")
 
     async def handle(task: Any, wait: Any) -> None:
         def pay(item: str) -> None:
             bank.book(task.step_key, item, 1)
             if item in faults:
-                client.queue.cancel(task.id) if way == "cancel" else None
+                client.queue.cancel(task.id) if cancels else None
                 raise ConnectionError
 
         def report(paid: int) -> None:
             statements.setdefault(task.step_key, paid)
 
-        paid, options = 0, task.with_options(retries=int(way == "cancel"), backoff=3600 if faults else 0)
+        paid, options = 0, task.with_options(retries=int(cancels), backoff=3600 if faults else 0)
         try:
             for item in "012":
                 with suppress(ConnectionError):
                     await wait(options.step(f"pay {item}", pay, item))
                     paid += 1
         finally:
-            if way == "cancel" and faults and sys.exc_info()[0] is synod.TaskCancelled:
+            if cancels and faults and sys.exc_info()[0] is synod.TaskCancelled:
                 await wait(task.step("notify", int))
         await wait(task.step("report", report, paid))
 
@@ -302,6 +304,8 @@ def test_a_failed_step_keeps_its_key_when_later_steps_get_new_ones(client: Clien
         if way == "cancel":
             assert "`pay 1` may have lost only the answer" in " ".join(client.queue.why(task).because)
             client.queue.retry(task, from_="notify", force=True)
+        elif way == "keep":
+            client.queue.retry(task, force=True, keep=True)
         elif way == "from":  # No result follows the failures then, so they are tried again.
             client.queue.retry(task, from_="report")
         else:
@@ -406,3 +410,115 @@ def test_force_repeats_more_failures_than_an_attempt_can_name(client: Client) ->
         faults.clear()
         client.queue.retry(task, force=True)
         assert client.queue.await_(task, wait_ms=120_000).state == "done"
+
+
+@pytest.mark.parametrize("shape", ["gather", "group", "loop", "children"])
+def test_a_cancel_stops_the_rest_of_a_batch(client: Client, shape: str) -> None:
+    bank, halts = Bank(), {"3"}
+
+    async def handle(task: synod.AsyncTask) -> None:
+        places = asyncio.Semaphore(1 if shape == "loop" else 2)
+
+        def pay(item: str) -> None:
+            client.queue.cancel(root) if item in halts else None
+            bank.book(task.step_key, item, 1)
+
+        async def bill(item: int) -> None:
+            async with places:
+                if shape == "children":
+                    await task.gather([await task.spawn("work", str(item), name=f"pay {item}")])
+                else:
+                    await task.step(f"pay {item}", pay, str(item))
+
+        if task.body:
+            await task.step("pay", pay, task.body)
+            return await task.sleep("rest", 0)
+        try:
+            if shape == "group":
+                async with asyncio.TaskGroup() as group:
+                    [group.create_task(bill(item)) for item in range(20)]
+            else:
+                for error in filter(None, await asyncio.gather(*map(bill, range(20)), return_exceptions=True)):
+                    raise error
+        except Exception:
+            await task.step("notify", int)
+            raise
+
+    root = task = client.queue.push("work").task
+    with working(client, handle, **SAGA):
+        ended(client, task)
+        assert len(bank.entries) < 8
+        halts.clear()
+        with pytest.raises(synod.ConflictError, match="--force --keep"):
+            client.queue.retry(task)
+        client.queue.retry(task, force=True, keep=True)
+        assert (ended(client, task).state, bank.balances()) == ("done", dict.fromkeys(map(str, range(20)), 1))
+
+
+def test_again_gives_no_other_step_a_new_key_and_repeats_no_item(client: Client) -> None:
+    bank, faults, sums = Bank(), {"0", "1", "cut"}, dict[str, int]()
+
+    def handle(task: Task) -> int:
+        def pay(item: str) -> None:
+            bank.book(task.step_key, item, 1)
+            fail() if item in faults else None
+            client.queue.cancel(task.id) if item == "last" and "cut" in faults else None
+
+        paid = 0
+        for item in "01":
+            with suppress(OSError):
+                task.step(f"pay {item}", pay, item)
+                paid += 1
+        total = task.step("sum", lambda count: sums.setdefault(task.step_key, count), paid)
+        task.step("fee", pay, "last")
+        return total
+
+    names = ["pay 0", "pay 1", "sum"]
+    with working(client, handle, strict=True):
+        ended(client, task := client.queue.push("work").task)
+        faults -= {"0", "cut"}
+        client.queue.retry(task, force=True, again=names)
+        assert ended(client, task).result == 1
+        faults.clear()
+        with pytest.raises(synod.ConflictError, match=r"`pay 0` of task .* has succeeded"):
+            client.queue.retry(task, force=True, again=names, keep=True)
+        with pytest.raises(synod.ConflictError, match="the results of `fee`"):
+            client.queue.retry(task, force=True, again=names[1:])
+        client.queue.retry(task, force=True, again=names[1:], keep=True)
+        assert (ended(client, task).result, bank.balances()) == (2, {"0": 1, "1": 1, "last": 1})
+
+
+@pytest.mark.parametrize("has_hold", [False, True])
+def test_force_asks_about_an_approval_and_needs_the_key_of_its_block(client: Client, has_hold: bool) -> None:
+    faults = {0}
+
+    def handle(task: Task) -> Any:
+        errors = list[OSError]()
+        with task.hold("account") if has_hold else nullcontext():
+            for item in range(2):
+                try:
+                    task.step(f"pay {item}", lambda number: number in faults and fail(), item)
+                except OSError as error:
+                    errors.append(error)
+        answer = task.ask("Send it?", details={"paid": 2 - len(errors)})
+        for error in errors:
+            raise error
+        return answer
+
+    with working(client, handle, strict=True):
+        happens(client, "parked", task := client.queue.push("work").task)
+        client.queue.answer(task, "first")
+        assert ended(client, task).state == "dead"
+        faults.clear()
+        with pytest.raises(synod.ConflictError, match="the results of `Send it"):
+            client.queue.retry(task, force=True)
+        if has_hold:
+            with pytest.raises(synod.ConflictError, match="would run without the key `account`"):
+                client.queue.retry(task, force=True, again=["Send it?"])
+            return
+        client.queue.retry(task, force=True, again=["Send it?"])
+        ends = client.events(after="0", event="queue.parked,queue.finished,queue.failed")
+        next(itertools.islice(ends, 2, None))
+        assert client.queue.show(task).state == "parked"
+        client.queue.answer(task, "second")
+        assert ended(client, task).result == "second"

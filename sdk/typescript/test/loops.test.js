@@ -283,6 +283,34 @@ test("a failed step keeps its key when later steps get new ones", async (context
   assert.deepEqual([(await ended(synod, task)).state, keys.slice(1), reports.size], ["done", [keys[0]], 2]);
 });
 
+for (const kind of ["steps", "children"])
+  test(`a cancel stops the rest of a batch of ${kind}`, async (context) => {
+    const [{ synod }, keys] = [connect(), new Set()];
+    const { task: root } = await synod.queue.push("work", null);
+    const pay = async (/** @type {{ key: string }} */ { key }) =>
+      void (!keys.has(key) && keys.add(key).size === 3 && (await synod.queue.cancel(root)));
+    working(context, synod, async (task) => {
+      if (task.body) return task.step("pay", pay).then(() => task.sleep("rest", 0));
+      const [items, errors] = [[...Array(20).keys()], /** @type {Error[]} */ ([])];
+      const bill = async () => {
+        for (let item; (item = items.shift()) !== undefined; )
+          try {
+            if (kind === "steps") await task.step(`pay ${item}`, pay);
+            else await task.gather([await task.spawn("work", [item], { name: `pay ${item}` })]);
+          } catch (error) {
+            errors.push(/** @type {Error} */ (error));
+          }
+      };
+      await Promise.all([bill(), bill()]);
+      if (!errors[0]) return;
+      await task.step("notify", () => null);
+      throw errors[0];
+    }, { strict: true, cancelGraceMs: 600_000 });
+    assert.deepEqual([(await ended(synod, root)).state, keys.size < 20], ["cancelled", true]);
+    await synod.queue.retry(root, { force: true, keep: true });
+    assert.deepEqual([(await ended(synod, root)).state, keys.size], ["done", 20]);
+  });
+
 test("a rate limit says nothing about a step that was killed", async (context) => {
   for (const isKilled of [false, true]) {
     const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];

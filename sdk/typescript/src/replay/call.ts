@@ -85,6 +85,8 @@ export class Scope {
   readonly asked = new Set<string>();
   /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
   readonly unhandled = new Set<number>();
+  /** For each batch, the first item that has got the cancel. */
+  readonly cancelledItems = new Map<string, { call: Call; site: Error }>();
   /** By the names and digests of their steps. */
   readonly misses = new Map<string, Miss>();
   /** The failure among them that no step has followed yet. */

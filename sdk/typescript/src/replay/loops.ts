@@ -111,6 +111,34 @@ function isSameSite(one: Error, other: Error): boolean {
 /** A call with another digest is a new one. */
 const labelOf = ({ name }: Call, { digest }: StepOptions): string => JSON.stringify([name, digest]);
 
+/** The label under which the items of a batch share a cancel. Their names differ in the words with digits. */
+const batchOf = ({ name }: Call): string => name.replace(/[\p{L}\d]+/gu, (word) => (/\d/.test(word) ? "0" : word));
+
+const spawnSites = new WeakMap<Call, Error>();
+
+/** Takes the error that a step, a spawn or the wait for its child has got. */
+export function noteItem(call: Call, error: unknown, site = spawnSites.get(call)): void {
+  const { cancelledItems } = call.scope;
+  if (error instanceof TaskCancelled && site && !cancelledItems.has(batchOf(call)))
+    cancelledItems.set(batchOf(call), { call, site });
+}
+
+/** Gives the cancel to the rest of a batch too, which is no compensation. True if this call belongs to it. */
+function checkItem(call: Call, site: Error): boolean {
+  const item = call.scope.cancelledItems.size ? call.scope.cancelledItems.get(batchOf(call)) : undefined;
+  if (!item || item.call.name === call.name || call.mustEnd || !isSameSite(site, item.site)) return false;
+  [call.seen, call.isShielded] = [item.call.seen, false];
+  return true;
+}
+
+/** The same for a child. */
+export function checkChild(run: Run, call: Call): void {
+  if (!run.terms.cancelGraceMs || !/\d/.test(call.name)) return;
+  const site = here();
+  spawnSites.set(call, site);
+  if (!run.replay.records.byId.has(call.id)) checkItem(call, site);
+}
+
 /** Takes the error that a step of the handler has thrown, with its record if it has one. Without a key, it may still begin a round again. */
 export function noteMiss(
   run: Run,
@@ -123,6 +151,7 @@ export function noteMiss(
   const { scope } = call;
   const miss = { call, error, code: String(body), isUnclear: isUnclear(record) };
   if (record?.last) scope.finalFailure = record.order;
+  noteItem(call, error, scope.made.get(labelOf(call, terms))?.site);
   if ((record?.result as Described | undefined)?.undone && !(error instanceof TaskCancelled)) return;
   if (isMarked(record) && !record?.last) scope.newestMiss = miss;
   if (error instanceof WithdrawnError && call.hasReadKey && !run.replay.isOver) run.checks.note(lostAnswer(call));
@@ -161,6 +190,7 @@ export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOption
   misses.delete(label);
   call.scope.newestMiss = undefined;
   if (run.replay.records.byId.has(call.id)) return;
+  if (!own && checkItem(call, site)) return;
   if (own?.error instanceof TaskCancelled) {
     const again = `${shown(call)} is called again after its cancel`;
     if (call.mustEnd || own.code !== String(body)) return;

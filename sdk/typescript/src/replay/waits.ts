@@ -8,7 +8,7 @@ import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
 import { type Call, QUESTION_MAX, checksum, fieldsOf, shortened } from "./call.js";
 import { type Block, atWork, renewal } from "./keys.js";
-import { checkSpawn } from "./loops.js";
+import { checkChild, checkSpawn, noteItem } from "./loops.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
 import { outcome, release, resultOf } from "./steps.js";
@@ -227,11 +227,18 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
   call.input = checksum(stringify([queue, body instanceof Uint8Array ? null : body]));
   const dead = run.checks.dead.get(`${call.input} ${name}`);
   run.checks.dead.delete(`${call.input} ${name}`);
-  const record = await outcome(
-    run,
-    call,
-    here(() => run.write(push)),
-  );
+  checkChild(run, call);
+  let record: Shown;
+  try {
+    record = await outcome(
+      run,
+      call,
+      here(() => run.write(push)),
+    );
+  } catch (error) {
+    noteItem(call, error);
+    throw error;
+  }
   if (refusal) throw refusal;
   if ((record.input ?? call.input) !== call.input && !replay.isAdapted)
     run.checks.depart(`the child \`${name}\` was recorded with another input`, record);
@@ -244,11 +251,15 @@ export async function gather(run: Run, children: readonly Child[], all: boolean)
   if (!Array.isArray(children) || !children.every((child) => child instanceof Child))
     throw new FatalError("`task.gather` takes a list of children; await each `task.spawn` first");
   if (!children.length) return [];
-  for (const { id } of children) run.checks.children.delete(id);
-  const deciding = await wait(run, run.call("gather", "gather", "children"), {
-    children: children.map(({ id }) => id),
-    all,
-  });
+  const [ids, spawns] = [children.map(({ id }) => id), children.map(({ id }) => run.checks.children.get(id)?.[0])];
+  for (const id of ids) run.checks.children.delete(id);
+  let deciding: Shown;
+  try {
+    deciding = await wait(run, run.call("gather", "gather", "children"), { children: ids, all });
+  } catch (error) {
+    for (const spawned of spawns) if (spawned) noteItem(spawned, error);
+    throw error;
+  }
   if (!all && deciding.state !== "done") throw failure(run, deciding);
   const results = children.map(({ id, schema }) => {
     const record = run.replay.records.children.get(id)!;

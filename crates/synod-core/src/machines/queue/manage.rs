@@ -147,6 +147,12 @@ impl Queues {
         let mut reply = Retried { tasks: Vec::new(), kept: Vec::new() };
         for &task in &retry.tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
+            if !row.state.ended() && !retry.again.is_empty() {
+                return Err(refusal::conflict(format!(
+                    "task {task} is {}; wait for its end, or cancel it, before you repeat its steps",
+                    row.state
+                )));
+            }
             let is_redone = row.state == State::Done && !retry.again.is_empty();
             if !matches!(row.state, State::Dead | State::Cancelled) && retry.from.is_none() && !is_redone {
                 reply.kept.push(task);
@@ -174,6 +180,9 @@ impl Queues {
             let before = (asks && (retry.force || is_chosen)).then(|| self.reopened(task));
             if retry.force {
                 self.reopen_by_force(task, cx.settings.rules());
+                if retry.keep {
+                    self.withdraw_cancel(task, cx.settings.rules());
+                }
             } else {
                 self.check_lost_keys(task, cx.settings.rules())?;
             }
@@ -183,7 +192,7 @@ impl Queues {
             }
             self.retry_one(cx, task, out)?;
             if let Some(before) = before {
-                self.settle_steps(task, retry, &before, cx.settings.rules())?;
+                self.settle_steps(cx, task, retry, &before, out)?;
             }
             if asks {
                 self.settle_children(cx, task, retry, out)?;

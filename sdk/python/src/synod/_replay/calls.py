@@ -468,8 +468,13 @@ async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, ter
     """Return the recorded child, or push it."""
     call.work = functools.partial(_work, run, call, _push, queue, body, terms)
     call.scope.unhandled.clear()
+    loops.check_item(run, call, None)
     await loops.check_spawn(run, call)
-    child: Child[Any] = Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
+    try:
+        child: Child[Any] = Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
+    except TaskCancelled:
+        loops.note_item(call)
+        raise
     run.dropped.children[child.id] = call, call.scope.seen
     return child
 
@@ -506,10 +511,14 @@ async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_ex
 
     if not children:
         return []
-    for child in children:
-        run.dropped.children.pop(child.id, None)
+    spawns = [run.dropped.children.pop(child.id, None) for child in children]
     call.terms, call.locks = {"children": [child.id for child in children], "all": return_exceptions}, lock_names()
-    deciding = await _outcome(run, call)
+    try:
+        deciding = await _outcome(run, call)
+    except TaskCancelled:
+        for spawned, _ in filter(None, spawns):
+            loops.note_item(spawned)
+        raise
     if deciding["state"] != "done" and not return_exceptions:
         raise value(None, deciding)
     return [value(child, run.records.children[child.id]) for child in children]

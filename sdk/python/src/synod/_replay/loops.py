@@ -195,8 +195,29 @@ def note_withdrawal(run: Run, call: Call, function: Any, digest: str | None) -> 
         _add(Miss(_made(call, function, digest), RACED))
 
 
+def _batch_of(call: Call) -> str:
+    """Return the name under which the items of a batch share a cancel. They differ in the words with digits."""
+    return "(cancel) " + re.sub(r"[^\W_]*\d[^\W_]*", "0", call.key.name)
+
+
 def note_cancel(call: Call, function: Any, digest: str | None) -> None:
     _add(Miss(_made(call, function, digest), None))
+    note_item(call, function)
+
+
+def note_item(call: Call, function: Any = None) -> None:
+    """Take a step or a child that has met the cancel."""
+    call.scope.misses.setdefault(_batch_of(call), [Miss(_made(call, function, None), None)])
+
+
+def check_item(run: Run, call: Call, code: Any) -> bool:
+    """Give the cancel to the rest of a batch too, which is no compensation. True if this call belongs to it."""
+    misses = call.scope.misses and call.scope.misses.get(_batch_of(call))
+    item = next((one.made.call for one in misses or () if one.made.code is code), None)
+    if not item or item.key.name == call.key.name or call.key in run.records.by_key or _is_in_handler(call):
+        return False
+    call.seen, call.is_shielded = item.seen, False
+    return True
 
 
 def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
@@ -210,7 +231,8 @@ def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
     if call.key in run.records.by_key:
         return
     if not miss:
-        _check_round(run, made, newest)
+        if not check_item(run, call, made.code):
+            _check_round(run, made, newest)
     elif miss.is_cancel:
         if not _is_in_handler(call):
             call.seen, call.is_shielded = miss.made.call.seen, False

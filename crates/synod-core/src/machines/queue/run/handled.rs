@@ -8,11 +8,14 @@ use super::outdated::examples;
 use super::reopen::Reopening;
 use crate::refusal::conflict;
 use crate::rules::Rules;
+use synod_values::steps::REOPENED;
 
 /// How many descendants one retry looks at.
 const LOOKS_MAX: usize = 100_000;
 /// How many levels of pushes below a replaced task belong to its work.
 const DEPTH_MAX: usize = 200;
+/// Begins the name of the record by which an SDK notes that the program has given up a call.
+const WITHDRAWAL: &str = "(cancelled) ";
 
 impl Queues {
     /// Continues or replaces the descendants that have handled a cancel, as far as this retry takes them up again.
@@ -114,6 +117,34 @@ impl Queues {
                 && !row.name.starts_with("(release ")
         });
         later.map(|(_, row)| row)
+    }
+
+    /// Lets a task that has handled its cancel go on with all its results and idempotency keys.
+    pub(in super::super) fn withdraw_cancel(&mut self, task: Serial, rules: Rules) {
+        let Some(cancel) =
+            self.cancel_step(task).filter(|_| !self.is_cancelling(task) && self.follows_cancel(task))
+        else {
+            return;
+        };
+        let handlers = examples(self.handlers(task));
+        self.lose_keys_before(task, cancel, rules);
+        let is_passed =
+            |row: &StepRow| row.state == StepState::Cancelled && row.order.is_none_or(|it| it > cancel);
+        let rows: Vec<_> = self.steps_after(task, 0).map(|(number, row)| (number, row.clone())).collect();
+        for (number, row) in rows {
+            if number == cancel || number > cancel && row.name.starts_with(WITHDRAWAL) {
+                self.delete_step(task, number);
+            } else if is_passed(&row) || number > cancel && row.state == StepState::Failed {
+                let Some(details) =
+                    self.tables.steps.edit(&(task, number)).map(|it| it.details.get_or_insert_default())
+                else {
+                    continue;
+                };
+                (details.again, details.tries) = (true, None);
+            }
+        }
+        self.with_course(task, |course| course.is_forced = true);
+        self.warn(task, &format!("its work {REOPENED} calls have followed its cancel: {handlers}"));
     }
 
     /// Lets a task go on where its cancel has met it, with the same idempotency keys.

@@ -4,16 +4,18 @@
 //! The node cannot tell them apart, so the operator names the first kind with `again`.
 
 use super::super::*;
+use super::rows::Details;
 use crate::refusal::{conflict, not_found};
-use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many steps a refusal names.
 const NAMED_MAX: usize = 5;
-const ANSWERS: &str = "add `--again STEP` for each that is outdated, such as a sum or a report, which repeats its effects with a new idempotency key; add `--keep` if none is outdated";
+/// How many series of repeated failures a task remembers.
+const BATCHES_MAX: usize = 100;
+const ANSWERS: &str = "add `--again STEP` for each that is outdated, such as a sum or a report, which repeats its effects with a new idempotency key; add `--keep` for the others";
 
 /// What the items of a batch have in common: their names without the words that contain digits.
-fn series(name: &str) -> String {
+pub(super) fn series(name: &str) -> String {
     let words = name.split(|letter: char| !letter.is_alphanumeric());
     words.map(|word| if word.contains(char::is_numeric) { "0" } else { word }).collect::<Vec<_>>().join(" ")
 }
@@ -45,7 +47,7 @@ pub(super) fn examples<'r>(rows: impl IntoIterator<Item = &'r StepRow>) -> Strin
 }
 
 fn is_result(row: &StepRow) -> bool {
-    matches!(row.kind, StepKind::Step | StepKind::Child) && row.state == StepState::Done
+    matches!(row.kind, StepKind::Step | StepKind::Child | StepKind::Answer) && row.state == StepState::Done
 }
 
 impl Queues {
@@ -57,10 +59,11 @@ impl Queues {
     /// Repeats the steps that `again` names. This retry has reopened those that are not among `before`.
     pub(in super::super) fn settle_steps(
         &mut self,
+        cx: &Context<'_>,
         task: Serial,
         retry: &Retry<'_>,
         before: &BTreeSet<u32>,
-        rules: Rules,
+        out: &mut Out,
     ) -> Result<(), Refusal> {
         let named = retry.again.iter().map(|name| self.named_step(task, retry.inside, name));
         let (failed, results): (BTreeMap<_, _>, BTreeMap<_, _>) =
@@ -71,23 +74,42 @@ impl Queues {
                 address(row)
             )));
         }
-        self.forget_results(task, &results);
+        let mut known = before.clone();
+        for (number, row) in &results {
+            known.extend(self.forget_one(cx, task, *number, row, out)?);
+        }
         self.check_around(task, failed.values())?;
-        self.reopen_handled(task, &failed.keys().copied().collect(), rules);
+        self.reopen_handled(task, &failed.keys().copied().collect(), cx.settings.rules());
 
         let rows = || self.steps_after(task, 0);
-        let reopened = rows().filter(|(number, row)| row.is_again() && !before.contains(number));
-        let reopened: Vec<&StepRow> = reopened.map(|it| it.1).collect();
+        let numbered: Vec<_> =
+            rows().filter(|(number, row)| row.is_again() && !known.contains(number)).collect();
+        let reopened: Vec<&StepRow> = numbered.iter().map(|it| it.1).collect();
         let scopes: BTreeSet<&str> = reopened.iter().flat_map(|row| row.scopes()).collect();
         let (around, sums): (Vec<_>, Vec<_>) =
             results.values().partition(|row| scopes.contains(&*row.path()));
-        let is_forced =
-            retry.force && self.check_followers(task, &reopened, &around, retry.keep || !sums.is_empty())?;
-        if let Some(row) = sums.first().filter(|_| !is_forced && !self.is_out_of_order(task)) {
+        let mut batches = self.course(task).batches;
+        let numbers =
+            reopened.iter().copied().filter(|row| row.occurrence > 1 || row.name.contains(char::is_numeric));
+        for row in failed.values().chain(numbers) {
+            let own = series(&row.name).into();
+            batches.extend((batches.len() < BATCHES_MAX && !batches.contains(&own)).then_some(own));
+        }
+        if let Some(row) = sums.iter().find(|row| batches.contains(&series(&row.name).into())) {
+            return Err(conflict(format!(
+                "`{}` of task {task} has succeeded, and is an item of a batch; it would have its effect twice, so leave it out of `--again`",
+                address(row)
+            )));
+        }
+        if let Some(row) = sums.first().filter(|_| reopened.is_empty() && !self.is_out_of_order(task)) {
             return Err(conflict(format!(
                 "task {task} has repeated no failed step, so the result of `{}` is not outdated; name that step with `--again` too, or use `--from STEP`",
                 address(row)
             )));
+        }
+        let is_forced = retry.force && self.check_followers(task, &reopened, &around, retry.keep)?;
+        if is_forced {
+            self.check_left_blocks(task, &numbered, cx.settings.rules())?;
         }
         for outer in sums.iter().filter(|_| !retry.keep) {
             let path = outer.path();
@@ -101,7 +123,10 @@ impl Queues {
                 )));
             }
         }
-        self.with_course(task, |course| course.is_forced |= is_forced);
+        self.with_course(task, |course| {
+            (course.is_forced, course.batches) = (course.is_forced || is_forced, batches);
+            course.warnings.retain(|it| !(is_forced && it.contains("` stays, because")));
+        });
         Ok(())
     }
 
@@ -124,18 +149,39 @@ impl Queues {
         }
     }
 
-    /// Forgets these results, but not the calls inside of them.
-    fn forget_results(&mut self, task: Serial, results: &BTreeMap<u32, StepRow>) {
-        for (number, row) in results {
-            row.child().into_iter().for_each(|child| self.note_replaced(child));
-            self.delete_step(task, *number);
-            let stale = format!("`{:.60}` keeps its record", row.name);
-            self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(&stale)));
+    /// Forgets a result, but not the calls inside of it. No other step gets a new idempotency key.
+    ///
+    /// A reopened failure takes the place of a step, to carry its new key; this returns its number.
+    fn forget_one(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        number: u32,
+        row: &StepRow,
+        out: &mut Out,
+    ) -> Result<Option<u32>, Refusal> {
+        row.child().into_iter().for_each(|child| self.note_replaced(child));
+        self.delete_step(task, number);
+        self.withdraw(task, 0, |own, _, chunk| own.is_unrecorded(task, chunk));
+        let stale = format!("`{:.60}` keeps its record", row.name);
+        self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(&stale)));
+        if row.kind == StepKind::Answer {
+            // A claim would pass the old answer on.
+            if self.tables.extras.has(task) {
+                self.with_extra(task, |extra| extra.answered = None);
+            }
+            self.forget_result(task);
         }
-        if !results.is_empty() {
-            self.withdraw(task, 0, |own, _, chunk| own.is_unrecorded(task, chunk));
-            self.renew_keys(task);
+        if row.kind != StepKind::Step {
+            return Ok(None);
         }
+        // No count of restarts reaches this, and no other record has this number.
+        let details = Details { again: true, restarts: Some(u32::MAX - number), ..Details::default() };
+        let open = StepRow::open(StepKind::Step, &row.name, Some(row.occurrence), cx.now()).with(details);
+        let number = self.add_step(cx, task, open.placed(row.inside.as_deref(), Some(0), None), None, out)?;
+        self.end_step(task, number, StepState::Failed, cx.now(), None);
+        self.order(task, number);
+        Ok(Some(number))
     }
 
     /// Refuses to repeat a failure that no replay would reach.

@@ -81,6 +81,8 @@ record! {
         is_replaced: bool,
         /// Whether a step has ever failed in doubt.
         has_doubted: bool,
+        /// The series of the names of the failed items that an operator has repeated.
+        batches: Vec<Box<str>>,
     }
     /// A payload in the log.
     #[derive(Copy)]

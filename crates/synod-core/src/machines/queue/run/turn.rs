@@ -4,6 +4,7 @@
 //! A member is a step of the kind `hold`, or the whole task if it was pushed with `exclusive`.
 
 use super::super::*;
+use super::outdated::series;
 use crate::machines::check_name;
 use crate::refusal;
 use crate::rules::Rules;
@@ -21,6 +22,8 @@ pub(in super::super) fn check_key(cx: &Context<'_>, key: &str) -> Result<(), Ref
         "no access to the key `{key}`; rights apply to it as to the name of a queue"
     )))
 }
+/// How many of the failures that a retry reopens are checked for their keys.
+const FAILURES_MAX: usize = 20;
 
 impl Queues {
     /// Puts a step or a task at the end of the line of a key, unless it is in the line.
@@ -100,10 +103,42 @@ impl Queues {
         held.into_iter().map(|(_, hold)| hold).collect()
     }
 
+    /// The number of the step that has released a hold.
+    fn release_of(&self, task: Serial, (number, hold): (u32, &StepRow)) -> Option<u32> {
+        let name = steps::release(hold.details.as_ref()?.fence?.0);
+        self.steps_after(task, number).find(|(_, row)| row.name.starts_with(&name)).map(|it| it.0)
+    }
+
+    /// Refuses to repeat failures in a block that has other results and has released its key: no worker would run them.
+    pub(super) fn check_left_blocks(
+        &self,
+        task: Serial,
+        failures: &[(u32, &StepRow)],
+        rules: Rules,
+    ) -> Result<(), Refusal> {
+        for &(number, failed) in failures.iter().take(FAILURES_MAX) {
+            for hold in self.holds_around(task, number, rules) {
+                let Some(end) = self.release_of(task, hold) else { continue };
+                let mut own = self.steps_after(task, hold.0).take_while(|it| it.0 < end).map(|it| it.1);
+                if own.any(|row| row.state == StepState::Done && series(&row.name) == series(&failed.name)) {
+                    return Err(refusal::conflict(format!(
+                        "`{}` would run without the key `{}`, because task {task} has left its block; complete that item in a new task, or {}",
+                        failed.name,
+                        hold.1.name,
+                        advice(task, hold.1)
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Lets a task that goes on at the step with this number wait again for the keys that it had there.
     pub(super) fn lose_keys_before(&mut self, task: Serial, first: u32, rules: Rules) {
-        let holds: Vec<u32> = self.holds_around(task, first, rules).iter().map(|it| it.0).collect();
-        for number in holds {
+        let holds = self.holds_around(task, first, rules);
+        let holds: Vec<_> = holds.into_iter().map(|hold| (hold.0, self.release_of(task, hold))).collect();
+        for (number, release) in holds {
+            release.into_iter().for_each(|release| self.delete_step(task, release));
             self.tables.steps.edit(&(task, number)).into_iter().for_each(lose);
         }
     }

@@ -15,7 +15,7 @@ const NAMED_MAX: usize = 10;
 pub(super) const NEW_KEYS: &str = "`--from` repeats all later effects, with new idempotency keys";
 /// Follows that after a cancel.
 pub(super) const UNDONE_NOTHING: &str =
-    "; if it has undone nothing, name the first step of its handler, and add `--force`";
+    "; if it has undone nothing, retry it with `--force --keep` instead, which keeps all results and keys";
 
 impl Queues {
     pub(in super::super) fn check_retry(
@@ -87,14 +87,15 @@ impl Queues {
 
     /// The parent that has acted on the failure of a task, if it can compensate and the task has nothing left to undo.
     fn left_behind_by(&self, task: Serial, rules: Rules) -> Option<Serial> {
-        let &Owner { parent, step, .. } =
-            self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?;
-        let is_guarded = rules.guards_all_children() || self.has_grace(task);
-        if !(is_guarded && self.has_grace(parent)
-            || rules.asks_before_retries() && self.course(parent).has_given_up)
-        {
-            return None;
-        }
+        let parent = self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?.parent;
+        let is_saga = self.has_grace(parent) && (rules.guards_all_children() || self.has_grace(task));
+        let has_given_up = rules.asks_before_retries() && self.course(parent).has_given_up;
+        (is_saga || has_given_up).then(|| self.passed_by(task))?
+    }
+
+    /// The parent of a task, if it has acted on its failure.
+    fn passed_by(&self, task: Serial) -> Option<Serial> {
+        let &Owner { parent, step, .. } = self.tables.owners.get(task)?;
         let opened = self.opened(parent);
         let row =
             opened.tables.steps.get(&(parent, step)).filter(|row| row.has_failed() && !row.is_again())?;
@@ -168,7 +169,13 @@ impl Queues {
                     "{}; that keeps the failures which it has handled, such as that of `{name:.60}`; to repeat them with their keys, add `--force`, and `--again STEP` for each",
                     plain("")
                 ),
-                (Ok(()), None) => plain(""),
+                (Ok(()), None) => match self.passed_by(task) {
+                    Some(parent) => format!(
+                        "its parent, task {parent}, has gone on after its failure; unless that has made up for it, {}",
+                        plain("")
+                    ),
+                    None => plain(""),
+                },
             },
         }
     }
