@@ -4,6 +4,8 @@
 pub const REOPENED: &str = "is tried again, although";
 /// Words of the refusal to retry a task that another one has replaced.
 pub const REPLACED: &str = "a retry above it has put a new task in its place";
+/// Words of `why` about a child whose parent may have made up for it.
+pub const PASSED: &str = "has gone on after its failure";
 /// Words of a worker's warning about a step that may have had its effect.
 pub const LOST_ANSWER: &str = "may have lost only its answer";
 

@@ -9,7 +9,7 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use synod_client::steps::REPLACED;
+use synod_client::steps::{PASSED, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -62,6 +62,32 @@ async fn find(
     Ok(found.into_iter().collect())
 }
 
+async fn why(space: &synod_client::Space, task: u64) -> Result<String, Failure> {
+    match space.call("queue", "why", &json!({"task": task})).await {
+        Err(synod_client::Error::Refused(_)) => Ok(String::new()),
+        reply => Ok(reply?.to_string()),
+    }
+}
+
+/// Leaves out the children whose parents may have done their work in another way.
+async fn without_repeats(
+    space: &synod_client::Space,
+    tasks: Vec<u64>,
+    force: bool,
+    refused: &mut Vec<String>,
+) -> Result<Vec<u64>, Failure> {
+    let mut left = Vec::new();
+    for task in tasks {
+        match !force && why(space, task).await?.contains(PASSED) {
+            true => refused.push(format!(
+                "task {task}: its parent {PASSED}; unless that has made up for it, add `--force`"
+            )),
+            false => left.push(task),
+        }
+    }
+    Ok(left)
+}
+
 /// Retries or cancels them, parents first.
 pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (usual, done): (&[&str], _) = match name {
@@ -70,7 +96,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         _ => (&["parked", "waiting", "ready", "leased", "parked", "waiting", "ready"], "cancelled"),
     };
     let (space, state) = (place.space()?, matches.word("state"));
-    let tasks = find(&space, state.as_ref().map_or(usual, std::slice::from_ref), matches).await?;
+    let mut tasks = find(&space, state.as_ref().map_or(usual, std::slice::from_ref), matches).await?;
     let mut fields = if name == "retry" {
         json!({
             "children": matches.word("children"),
@@ -83,15 +109,15 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     };
     fields["force"] = json!(matches.is("force"));
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
+    if name == "retry" {
+        tasks = without_repeats(&space, tasks, matches.is("force"), &mut refused).await?;
+    }
     let mut compensating = BTreeSet::new();
     let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
     while let Some(batch) = batches.pop() {
-        // For a single task, `force` would overrule the refusal.
+        // The retry of its parent may just have replaced it, and for a single task `force` would overrule that.
         if let ("retry", [task]) = (name, batch)
-            && space
-                .call("queue", "why", &json!({"task": task}))
-                .await
-                .is_ok_and(|why| why.to_string().contains(REPLACED))
+            && why(&space, *task).await?.contains(REPLACED)
         {
             continue;
         }

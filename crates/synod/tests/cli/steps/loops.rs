@@ -525,3 +525,16 @@ fn a_retry_by_filters_leaves_a_replaced_child_alone() {
     assert_eq!(house.ask("queue retry --queue q --force")["tasks"].to_string(), format!("[{other}]"));
     assert_eq!((end_of(house, &task).0, house.lines("books").len()), ("done".into(), 2));
 }
+
+#[test]
+fn a_retry_by_filters_asks_about_a_child_that_its_parent_has_made_up_for() {
+    let house = &House::open();
+    let task = push(house);
+    let script = r#"[ "$body" = top ] || exec synod step pay --retries 0 -- false
+        synod step kid --spawn q --body kid; synod step kid --gather || synod step cheque -- true"#;
+    drain(house, script);
+    assert_eq!(end_of(house, &task).0, "done");
+    let said = house.run(&["queue", "retry", "--queue", "q"]);
+    assert!(said.exit == 1 && said.err.contains("unless that has made up for it"), "{said:?}");
+    assert_eq!(house.ask("queue retry --queue q --force")["tasks"].as_array().map(Vec::len), Some(1));
+}

@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::REPLACED;
+use synod_values::steps::{PASSED, REPLACED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -171,7 +171,7 @@ impl Queues {
                 ),
                 (Ok(()), None) => match self.passed_by(task) {
                     Some(parent) => format!(
-                        "its parent, task {parent}, has gone on after its failure; unless that has made up for it, {}",
+                        "its parent, task {parent}, {PASSED}; unless that has made up for it, {}",
                         plain("")
                     ),
                     None => plain(""),
