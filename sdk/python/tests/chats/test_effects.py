@@ -20,7 +20,7 @@ from test_places import State
 from test_subgraphs import GO, said
 from workers import stops, working
 
-from synod import Client, current_task
+from synod import Client, ConflictError, current_task
 
 PAYMENTS = ["step", "nested", "tool", "step in tool", "subgraph", "agent"]
 THRICE = tenacity.retry(stop=tenacity.stop_after_attempt(3))
@@ -125,7 +125,11 @@ def test_a_changed_tool_does_not_follow_one_without_a_result(client: Client, los
     keys: list[str] = []
     end = answered(client, changing(pay))
     assert (end.state, len(keys), warnings(client, end)) == ("dead", 1, [])
-    client.queue.retry(end.task, from_=end.history[-1].reason.partition("--from '")[2].partition("'")[0])
+    step = end.history[-1].reason.partition("--from '")[2].partition("'")[0]
+    if lost == "answer":
+        with pytest.raises(ConflictError, match="may have lost only the answer"):
+            client.queue.retry(end.task, from_=step)
+    client.queue.retry(end.task, from_=step, force=lost == "answer")
     with working(client, changing(pay)):
         assert next(one for one in stops(client, end.task) if one.question).question.startswith("Go on?")
     assert len(set(keys)) == 2
