@@ -171,8 +171,18 @@ fn a_busy_connection_waits_and_goes_on_with_any_request() {
         wire
     });
     let claim = api.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":30000}"#);
+    let until = |claimers: u64| {
+        let end = Instant::now() + Duration::from_secs(20);
+        while call(&api, "/v1/default/queue/stats", r#"{"queue":"q"}"#)["claimers"] != claimers {
+            assert!(Instant::now() < end, "the queue does not get {claimers} claimers");
+            std::thread::yield_now();
+        }
+    };
+    // A claim that arrived after the push would get the task before the node has seen its connection close.
     gone.send(&claim);
+    until(1);
     drop(gone);
+    until(0);
     alive.send(claim + &api.get("/healthz"));
     let pushed = call(&api, "/v1/default/queue/push", r#"{"queue":"q"}"#);
     assert_eq!(alive.response().json()["tasks"][0]["task"], pushed["task"]);
