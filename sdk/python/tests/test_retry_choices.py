@@ -96,7 +96,7 @@ def test_a_retry_asks_about_the_children_of_a_child_that_goes_on(client: Client,
         task.step("pay", lambda: bank.book(task.step_key, "order", 1))
         try:
             task.step("stop", lambda: next(cancels) or client.queue.cancel(root).index)
-            task.sleep("pause", 0.01)
+            task.step("next", int)
         except synod.TaskCancelled:
             task.step("handle", lambda: bank.book(task.step_key, "order", 0 if choice == "keep" else -1))
             raise
@@ -123,7 +123,9 @@ def test_a_child_that_goes_on_inside_of_a_hold_needs_its_key_again(client: Clien
             if not fences:
                 fences.append(fence)
                 client.queue.cancel(root)
-            task.sleep("pause", 0.01)
+            else:
+                client.queue.signal(task.id, "go")
+            task.receive("go")
             task.step("write", lambda: fences.append(fence))
 
     root = client.queue.push("work", attempts_max=1).task
@@ -261,12 +263,14 @@ def test_later_warnings_do_not_bring_the_checks_of_a_forced_task_back(client: Cl
                 errors.append(error)
         for error in errors:
             raise error
-        task.sleep("pause", 1.5)
+        task.receive("go")
 
     with working(client, handle, strict=True):
         ended(client, task := client.queue.push("work").task)
         faults.clear()
         client.queue.retry(task, force=True)
+        happens(client, "suspended", task)
+        client.queue.signal(task, "go")
         assert ended(client, task).state == "done"
     assert "is tried again, although" in " ".join(client.queue.why(task).because)
 
@@ -432,7 +436,7 @@ def test_a_cancel_stops_the_rest_of_a_batch(client: Client, shape: str) -> None:
 
         if task.body:
             await task.step("pay", pay, task.body)
-            return await task.sleep("rest", 0)
+            return await task.step("next", int)
         try:
             if shape == "group":
                 async with asyncio.TaskGroup() as group:

@@ -290,7 +290,7 @@ for (const kind of ["steps", "children"])
     const pay = async (/** @type {{ key: string }} */ { key }) =>
       void (!keys.has(key) && keys.add(key).size === 3 && (await synod.queue.cancel(root)));
     working(context, synod, async (task) => {
-      if (task.body) return task.step("pay", pay).then(() => task.sleep("rest", 0));
+      if (task.body) return task.step("pay", pay).then(() => task.step("next", () => null));
       const [items, errors] = [[...Array(20).keys()], /** @type {Error[]} */ ([])];
       const bill = async () => {
         for (let item; (item = items.shift()) !== undefined; )
