@@ -96,6 +96,7 @@ class Program:
 
 def written(database: Database, client: Client) -> list[dict[str, Any]]:
     """What the database contains, as the program prints it."""
+    database.driver().close()  # It may have been started again after the last write.
     code, out, error = Program(database, client, "read").end()
     assert (code, error) == (0, "")
     return [json.loads(line) for line in out.splitlines()]
