@@ -37,6 +37,12 @@ pub fn checksum(text: &str) -> u32 {
     !text.bytes().fold(!0, |sum, byte| (0..8).fold(sum ^ u32::from(byte), bit))
 }
 
+/// What the items of a batch have in common: their names without the words that contain digits.
+pub fn series(name: &str) -> String {
+    let words = name.split(|letter: char| !letter.is_alphanumeric());
+    words.map(|word| if word.contains(char::is_numeric) { "0" } else { word }).collect::<Vec<_>>().join(" ")
+}
+
 /// The name of the step that releases an exclusive key. An SDK may append the key.
 pub fn release(fence: u64) -> String {
     format!("(release {fence})")

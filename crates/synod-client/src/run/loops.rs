@@ -3,14 +3,17 @@
 //! After a cancel it would go on with the order, as if that were a compensation. After a lost answer it would pay twice.
 //! A closure does not show its arguments, so the next item of a batch looks the same. Both are right
 //! if the attempt ends with the failure: the next one repeats the failed step under its own key.
+//!
+//! The rest of a batch would count as a compensation too, so it gets the cancel of its first item.
 
 use super::machine::Call;
-use super::{Failure, Run};
+use super::{Failure, Run, State};
 use crate::doubts;
 use crate::verbs::queue::full::{Step, StepsStep};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 use std::panic::Location;
+use synod_values::steps::series;
 
 const NEW_KEY: &str = "with a new idempotency key";
 const NAMES: &str = "if it is a new call, give it a name of its own";
@@ -50,6 +53,25 @@ impl Miss {
 #[derive(Clone, Debug)]
 pub struct Repeat(String, Option<Failure>);
 
+/// A step or a spawn that may belong to a batch.
+#[derive(Clone, Debug)]
+struct Item {
+    site: Site,
+    name: String,
+    seen: u64,
+}
+
+impl Item {
+    fn of(call: &Call) -> Option<Item> {
+        let site = call.site.filter(|_| call.key.name.contains(char::is_numeric))?;
+        Some(Item { site, name: call.key.name.clone(), seen: call.seen })
+    }
+
+    fn batch(&self) -> (Site, String) {
+        (self.site, series(&self.name))
+    }
+}
+
 /// Those of one scope.
 #[derive(Debug, Default)]
 pub struct Misses {
@@ -58,6 +80,10 @@ pub struct Misses {
     calls: HashMap<String, (Site, u64)>,
     /// The names of the steps that return amounts or ids.
     counting: HashSet<String>,
+    /// For each site and series of names, the first call that has met the cancel.
+    cancelled_items: HashMap<(Site, String), Item>,
+    /// The calls that have spawned the children that are not gathered yet.
+    spawns: HashMap<u64, Item>,
     /// Whether a compensation has ended well.
     pub has_undone: bool,
     /// The number of the newest failure of a step with `retries`.
@@ -68,6 +94,22 @@ impl Misses {
     /// A step that was refused has nothing to repeat, whatever fails after it.
     pub fn note_refusal(&mut self, name: &str) {
         self.calls.remove(name);
+    }
+
+    fn note_cancelled(&mut self, item: Item) {
+        self.cancelled_items.entry(item.batch()).or_insert(item);
+    }
+
+    pub fn note_spawn(&mut self, child: u64, call: &Call) {
+        self.spawns.extend(Item::of(call).map(|item| (child, item)));
+    }
+
+    pub fn note_gathered(&mut self, children: &[u64], is_cancelled: bool) {
+        for child in children {
+            if let Some(item) = self.spawns.remove(child).filter(|_| is_cancelled) {
+                self.note_cancelled(item);
+            }
+        }
     }
 
     /// The one that a step repeats, or whose round it begins again.
@@ -94,10 +136,20 @@ impl Drop for Unfinished<'_> {
 }
 
 impl Run {
-    pub(super) fn note_miss(&self, Call { key, place, .. }: &Call, how: Missed) {
+    pub(super) fn note_miss(&self, call @ Call { key, place, .. }: &Call, how: Missed) {
         if !key.name.starts_with('(') {
             let miss = Miss { name: key.name.clone(), place: *place, how };
+            if miss.is_cancel() {
+                self.note_item(call);
+            }
             self.with(|state| state.replay.misses(&key.inside).by_name.insert(key.name.clone(), miss));
+        }
+    }
+
+    /// Takes a step or a spawn that has met the cancel.
+    pub(super) fn note_item(&self, call: &Call) {
+        if let Some(item) = Item::of(call) {
+            self.with(|state| state.replay.misses(&call.key.inside).note_cancelled(item));
         }
     }
 
@@ -116,6 +168,20 @@ impl Run {
         if !is_counting && doubts::shows_doubt(result) {
             self.note_miss(call, if result.is_boolean() { Missed::False } else { Missed::Result });
         }
+    }
+
+    /// Gives the cancel to the rest of a batch too, which is no compensation.
+    pub(super) fn check_item(&self, call: &mut Call) {
+        self.with(|State { replay, .. }| {
+            if replay.cancel.is_none() || call.must_end || replay.has_begun(&call.key) {
+                return;
+            }
+            let items = &replay.misses(&call.key.inside).cancelled_items;
+            let first = Item::of(call).and_then(|own| items.get(&own.batch()));
+            if let Some(first) = first.filter(|first| first.name != call.key.name) {
+                (call.seen, call.is_shielded) = (first.seen, false);
+            }
+        });
     }
 
     /// Looks at a step without a record, before it is opened. Returns what it repeats if it reads its key.

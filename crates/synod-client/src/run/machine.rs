@@ -5,7 +5,7 @@
 //!     └── recorded before ──┘                      the ready call with the lowest number goes first
 //! ```
 
-use super::loops::{Miss, Misses, Repeat};
+use super::loops::{Miss, Misses, Repeat, Site};
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
@@ -63,6 +63,8 @@ pub struct Call {
     pub is_shielded: bool,
     /// Whether the program itself has shielded it, or a step around it.
     pub must_end: bool,
+    /// Where the program has called a step or a spawn.
+    pub site: Option<Site>,
     /// The step that it may repeat.
     pub miss: Option<Miss>,
     /// What it, or a step around it, repeats if it reads its key.
@@ -231,7 +233,17 @@ impl Replay {
         }
         let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
         let (must_end, repeat) = (scope.must_end, scope.repeat.clone());
-        Call { place: self.places, key, seen: scope.seen, wait, is_shielded, must_end, miss: None, repeat }
+        Call {
+            place: self.places,
+            key,
+            seen: scope.seen,
+            wait,
+            is_shielded,
+            must_end,
+            site: None,
+            miss: None,
+            repeat,
+        }
     }
 
     /// Lets the calls inside of a step count from the beginning.
@@ -271,6 +283,11 @@ impl Replay {
     /// The oldest record of a scope that no call has asked for.
     pub fn unclaimed(&self, inside: &Option<String>) -> Option<(&u64, &Key)> {
         self.unclaimed.get(inside)?.first_key_value()
+    }
+
+    /// Whether an earlier run has recorded this call, or one inside of it.
+    pub fn has_begun(&self, key: &Key) -> bool {
+        self.records.contains_key(key) || self.entered.contains(&key.path())
     }
 
     /// Whether an earlier run has gone on from where this scope is, if only to a step that is tried again.

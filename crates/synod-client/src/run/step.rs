@@ -134,6 +134,7 @@ impl Run {
         Fut: Future<Output = Result<T, Failure>>,
     {
         let (mut call, site) = (self.call("step", name, None), std::panic::Location::caller());
+        call.site = Some(site);
         call.miss = self.with(|state| state.replay.misses(&call.key.inside).take(&call, site));
         self.clone().carry_out(call, options, function)
     }
@@ -151,6 +152,7 @@ impl Run {
     {
         call.must_end |= options.is_shielded;
         call.is_shielded |= call.must_end;
+        self.check_item(&mut call);
         call.repeat = Box::pin(self.check_loop(&call)).await.or(call.repeat);
         let work = async {
             let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);

@@ -16,6 +16,7 @@ fn limited(timeout: Option<Duration>) -> SuspendWait {
 
 impl Run {
     /// Pushes a child, once, and returns its number. It is cancelled if it is unfinished when this task ends.
+    #[track_caller]
     pub fn spawn(&self, queue: &str, body: &Value) -> impl Future<Output = Result<u64, Failure>> + use<> {
         self.spawn_with(
             queue,
@@ -24,6 +25,7 @@ impl Run {
     }
 
     /// The same with a name for the step, and all fields of a push.
+    #[track_caller]
     pub fn spawn_with(
         &self,
         name: &str,
@@ -37,12 +39,15 @@ impl Run {
     }
 
     /// The same with the newer fields of a push, such as `exclusive`.
+    #[track_caller]
     pub fn spawn_full(
         &self,
         name: &str,
         push: queue::Push,
     ) -> impl Future<Output = Result<u64, Failure>> + use<> {
-        let (run, call) = (self.clone(), self.call("child", name, None));
+        let (run, mut call) = (self.clone(), self.call("child", name, None));
+        call.site = Some(std::panic::Location::caller());
+        self.check_item(&mut call);
         let input = Some(
             synod_values::steps::checksum(&serde_json::json!([push.queue, push.body]).to_string()).into(),
         );
@@ -64,11 +69,17 @@ impl Run {
             Ok(())
         };
         async move {
-            let record = run.outcome(&call, run.write(send)).await?;
+            let record = run.outcome(&call, run.write(send)).await;
+            if record.as_ref().is_err_and(Failure::is_cancel) {
+                run.note_item(&call);
+            }
+            let record = record?;
             if record.input.or(input) != input {
                 run.depart(&format!("the child `{}` was recorded with another input", record.name));
             }
-            Ok(record.child.unwrap_or(0))
+            let child = record.child.unwrap_or(0);
+            run.with(|state| state.replay.misses(&call.key.inside).note_spawn(child, &call));
+            Ok(child)
         }
     }
 
@@ -116,9 +127,12 @@ impl Run {
         if children.is_empty() {
             return Ok(Vec::new());
         }
-        let end = self
-            .wait("gather", "(gather)", SuspendWait { children: children.to_vec(), ..Default::default() })
-            .await?;
+        let wait = SuspendWait { children: children.to_vec(), ..Default::default() };
+        let call = self.call("gather", "(gather)", Some(wait));
+        let end = self.outcome(&call, ready(Ok(()))).await;
+        let is_cancelled = end.as_ref().is_err_and(Failure::is_cancel);
+        self.with(|state| state.replay.misses(&call.key.inside).note_gathered(children, is_cancelled));
+        let end = end?;
         if end.state != "done" {
             let reason = end.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
             let failure = Failure::fatal(format!("task {} is {}{reason}", end.child.unwrap_or(0), end.state));

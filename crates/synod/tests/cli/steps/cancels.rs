@@ -1,6 +1,7 @@
 //! Cancels with a grace period, in Rust.
 
 use super::*;
+use synod_client::verbs::queue::Push;
 
 #[test]
 fn a_cancel_stops_no_compensation_in_rust() {
@@ -261,4 +262,57 @@ fn a_retry_loop_that_swallows_a_cancel_is_reported_in_rust() {
     assert_eq!(state_after(house, task, function), "cancelled");
     assert_eq!(*books.lock().unwrap(), ["bill"]);
     assert!(house.ask(&format!("queue why {task}")).to_string().contains("after its cancel"));
+}
+
+#[test]
+fn a_cancel_stops_the_rest_of_a_batch_in_rust() {
+    for shape in ["steps", "nested steps", "children", "children that wait"] {
+        let house = &House::open();
+        let (task, books) = (&push(house), &Mutex::new(Vec::new()));
+        let book = move |name: String| async move {
+            if name == "pay 2" && shape != "children that wait" {
+                house.ask(&format!("queue cancel {task}"));
+            }
+            books.lock().unwrap().push(name);
+            Ok(())
+        };
+        let item = async |run: &Run, name: String| match shape {
+            "steps" => run.step(&name, |_| book(name.clone())).await,
+            "nested steps" => {
+                let both = |_| async {
+                    run.step("debit", |_| book(name.clone())).await?;
+                    run.step("slip", |_| async { Ok(()) }).await
+                };
+                run.step(&name, both).await
+            }
+            _ => {
+                let queue = if name == "pay 2" && shape != "children" { "idle" } else { "q" };
+                let push = Push { queue: queue.into(), body: Some(name.clone().into()), ..Push::default() };
+                let child = run.spawn_with(&name, push).await?;
+                let cancel = async {
+                    if queue == "idle" {
+                        house.ask(&format!("queue cancel {task}"));
+                    }
+                };
+                let children = [child];
+                tokio::join!(run.gather::<()>(&children), cancel).0.map(drop)
+            }
+        };
+        let function = |run: Run| async move {
+            if let Some(name) = run.task().body().as_str().filter(|name| name.starts_with("pay")) {
+                return run.step("pay", |_| book(name.into())).await;
+            }
+            let mut outcome = Ok(());
+            for name in (0..8).map(|n| format!("pay {n}")).chain(["notify 1".into()]) {
+                outcome = outcome.and(match name.starts_with("pay") {
+                    true => item(&run, name).await,
+                    false => run.step(&name, |_| book(name.clone())).await,
+                });
+            }
+            outcome
+        };
+        assert_eq!(state_after(house, task, function), "cancelled", "{shape}");
+        let paid = ["pay 0", "pay 1", "pay 2"].into_iter().take(if shape.ends_with("wait") { 2 } else { 3 });
+        assert_eq!(*books.lock().unwrap(), paid.chain(["notify 1"]).collect::<Vec<_>>(), "{shape}");
+    }
 }

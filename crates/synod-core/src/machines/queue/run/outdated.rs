@@ -7,18 +7,13 @@ use super::super::*;
 use super::rows::Details;
 use crate::refusal::{conflict, not_found};
 use std::collections::{BTreeMap, BTreeSet};
+use synod_values::steps::series;
 
 /// How many steps a refusal names.
 const NAMED_MAX: usize = 5;
 /// How many series of repeated failures a task remembers.
 const BATCHES_MAX: usize = 100;
 const ANSWERS: &str = "add `--again STEP` for each that is outdated, such as a sum or a report, which repeats its effects with a new idempotency key; add `--keep` for the others";
-
-/// What the items of a batch have in common: their names without the words that contain digits.
-pub(super) fn series(name: &str) -> String {
-    let words = name.split(|letter: char| !letter.is_alphanumeric());
-    words.map(|word| if word.contains(char::is_numeric) { "0" } else { word }).collect::<Vec<_>>().join(" ")
-}
 
 /// How `again` names a step.
 fn address(row: &StepRow) -> String {

@@ -4,11 +4,11 @@
 //! A member is a step of the kind `hold`, or the whole task if it was pushed with `exclusive`.
 
 use super::super::*;
-use super::outdated::series;
 use crate::machines::check_name;
 use crate::refusal;
 use crate::rules::Rules;
 use synod_values::steps;
+use synod_values::steps::series;
 
 /// Stands for the whole task, in the place of the number of a step.
 pub(in super::super) const WHOLE: u32 = 0;
@@ -22,6 +22,7 @@ pub(in super::super) fn check_key(cx: &Context<'_>, key: &str) -> Result<(), Ref
         "no access to the key `{key}`; rights apply to it as to the name of a queue"
     )))
 }
+
 /// How many of the failures that a retry reopens are checked for their keys.
 const FAILURES_MAX: usize = 20;
 
