@@ -397,10 +397,12 @@ def test_a_parent_is_warned_that_it_keeps_the_first_result_of_its_child(client: 
 
 
 def test_force_repeats_more_failures_than_an_attempt_can_name(client: Client) -> None:
-    faults = set(range(1_001))
+    faults, rates = set(range(1_001)), list[int]()
 
     def handle(task: Task) -> None:
         errors = list[OSError]()
+        with suppress(OSError):
+            task.step("get rate", lambda: rates.append(1) or fail())
         for item in range(1_002):
             try:
                 task.step(f"pay {item}", lambda number: number in faults and fail(), item)
@@ -414,6 +416,54 @@ def test_force_repeats_more_failures_than_an_attempt_can_name(client: Client) ->
         faults.clear()
         client.queue.retry(task, force=True)
         assert client.queue.await_(task, wait_ms=120_000).state == "done"
+    assert rates == [1]
+
+
+def test_a_batch_that_was_tried_again_by_itself_says_how_to_renew_its_sum(client: Client) -> None:
+    tries = itertools.count()
+
+    def handle(task: Task) -> int:
+        paid, errors = 0, list[OSError]()
+        for item in range(3):
+            try:
+                paid += task.step(f"pay {item}", lambda: fail() if next(tries) == 1 else 1)
+            except OSError as error:
+                errors.append(error)
+        total = task.step("sum", int, paid)
+        if errors:
+            raise errors[0]
+        return total
+
+    task = client.queue.push("work").task
+    with working(client, handle):
+        assert ended(client, task).state == "done"
+        assert f"`synod queue retry {task} --again STEP`" in " ".join(client.queue.why(task).because)
+        client.queue.retry(task, again=["sum"])
+        assert (ended(client, task).result, next(tries)) == (3, 4)
+
+
+def test_a_child_with_a_lost_answer_is_replaced_only_by_force(client: Client) -> None:
+    def handle(task: Task) -> None:
+        def book() -> None:
+            client.queue.cancel(root)
+            raise ConnectionError(task.step_key)
+
+        if not task.body:
+            return task.gather([task.spawn("work", "flat")]) and None
+        with suppress(ConnectionError):
+            task.with_options(retries=0).step("book", book)
+        try:
+            task.receive("never")
+        except synod.TaskCancelled:
+            task.step("notify", int)
+            raise
+
+    root = client.queue.push("work").task
+    with working(client, handle, **SAGA):
+        assert ended(client, root).state == "cancelled"
+    with pytest.raises(synod.ConflictError, match="`book` may have lost only the answer"):
+        client.queue.retry(root, children="replace")
+    assert client.queue.retry(root, children="replace", force=True).tasks == [root]
 
 
 @pytest.mark.parametrize("shape", ["gather", "group", "loop", "children"])

@@ -5,6 +5,7 @@ use crate::cli::common::args::{Typed, option};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages::Pages;
 use crate::cli::common::place::Place;
+use crate::cli::grammar;
 use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
@@ -90,24 +91,16 @@ async fn without_repeats(
 
 /// Retries or cancels them, parents first.
 pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
+    let spec = grammar::find("queue", name).expect("only verbs of the catalogue get filters");
     let (usual, done): (&[&str], _) = match name {
         "retry" => (&["dead"], "retried"),
         // In the order of a task's life, and once more, because tasks move on while they are listed.
         _ => (&["parked", "waiting", "ready", "leased", "parked", "waiting", "ready"], "cancelled"),
     };
     let (space, state) = (place.space()?, matches.word("state"));
+    let mut fields: Value = serde_json::from_str(&words::object(spec, matches)?)
+        .map_err(|error| Failure::usage(format!("the arguments are no JSON: {error}")))?;
     let mut tasks = find(&space, state.as_ref().map_or(usual, std::slice::from_ref), matches).await?;
-    let mut fields = if name == "retry" {
-        json!({
-            "children": matches.word("children"),
-            "again": matches.list("again"),
-            "inside": matches.word("inside"),
-            "keep": matches.is("keep"),
-        })
-    } else {
-        json!({"reason": matches.word("reason")})
-    };
-    fields["force"] = json!(matches.is("force"));
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
     if name == "retry" {
         tasks = without_repeats(&space, tasks, matches.is("force"), &mut refused).await?;

@@ -538,3 +538,20 @@ fn a_retry_by_filters_asks_about_a_child_that_its_parent_has_made_up_for() {
     assert!(said.exit == 1 && said.err.contains("unless that has made up for it"), "{said:?}");
     assert_eq!(house.ask("queue retry --queue q --force")["tasks"].as_array().map(Vec::len), Some(1));
 }
+
+#[test]
+fn again_takes_names_with_commas_as_a_list_also_with_filters() {
+    let house = &House::open();
+    let script = "synod step 'pay Doe, Jo' -- sh -c 'echo >> books; ls mended' || synod step note -- true";
+    for is_by_number in [true, false] {
+        let task = push(house);
+        drain(house, script);
+        let before = house.lines("books").len();
+        let which = if is_by_number { vec![&*task] } else { vec!["--queue", "q", "--state", "done"] };
+        let how = ["--force", "--keep", "--again", r#"["pay Doe, Jo"]"#];
+        let said = house.run(&[&["queue", "retry"], &which[..], &how].concat());
+        assert_eq!(said.exit, 0, "{said:?}");
+        drain(house, script);
+        assert_eq!(house.lines("books").len(), before + if is_by_number { 1 } else { 2 });
+    }
+}

@@ -17,11 +17,11 @@
 use super::super::*;
 use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
-use synod_values::steps::REOPENED;
+use synod_values::steps::{REOPENED, series};
 
 /// How many of the calls that followed a failure a warning names.
 const NAMED_MAX: usize = 3;
-/// How many causes a failed attempt can name. With that many, all its failures count.
+/// How many causes a failed attempt can name. With that many, the other items of their batches count too.
 const CAUSES_MAX: usize = 1_000;
 
 /// A recorded failure that a replay would get.
@@ -173,8 +173,9 @@ impl Queues {
         {
             let mut failures = self.failures(task, "", true, rules);
             let is_cut = escaped.len() >= CAUSES_MAX && rules.asks_before_retries();
-            let escaped = with_causes(&failures, escaped);
-            failures.retain(|failure| is_cut || failure.is_in(&escaped));
+            let rest = if is_cut { self.rest_of_batches(task, &failures, &escaped) } else { Vec::new() };
+            let escaped = with_causes(&failures, escaped.into_iter().chain(rest));
+            failures.retain(|failure| failure.is_in(&escaped));
             self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
@@ -185,6 +186,16 @@ impl Queues {
             let failures = self.failures(task, "", false, rules);
             self.reopen_all(task, &failures);
         }
+    }
+
+    /// The outcomes that may be missing from a list of causes that was cut: the failed items of the same batches.
+    fn rest_of_batches(&self, task: Serial, failures: &[Failure], causes: &[u32]) -> Vec<u32> {
+        let causes = causes.iter().copied().collect();
+        let batch_of = |failure: &Failure| {
+            self.tables.steps.get(&(task, failure.number)).map(|row| (&row.inside, series(&row.name)))
+        };
+        let batches: BTreeSet<_> = failures.iter().filter(|it| it.is_in(&causes)).map(batch_of).collect();
+        failures.iter().filter(|it| batches.contains(&batch_of(it))).filter_map(|it| it.order).collect()
     }
 
     /// Reopens the failures of the steps with these numbers and their causes, although the program has handled them.

@@ -281,6 +281,11 @@ impl Queues {
         }
         if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Done) {
             self.opened(task).why_abandoned(task, say);
+            if self.is_out_of_order(task) && !self.course(task).is_forced {
+                say(format!(
+                    "it has repeated a failed step, and kept the results that had followed it; if one is outdated, such as a sum, use `synod queue retry {task} --again STEP`"
+                ));
+            }
         } else if self.state_of(task) == Some(State::Cancelled) {
             self.opened(task).why_failed_after_cancel(task, say);
         }
