@@ -264,7 +264,7 @@ impl Run {
         let (name, task) = (&step.name, self.task.task);
         if step.result.redacted {
             return Err(Failure::fatal(format!(
-                "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`"
+                "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`, which also repeats the effects of all later steps"
             )));
         }
         T::deserialize(&step.result.value).map_err(|error| {

@@ -384,3 +384,20 @@ test("a forced step may keep its place in a pool", async (context) => {
   await synod.queue.retry(task, { force: true });
   assert.deepEqual([(await ended(synod, task)).state, calls], ["done", [0, 1, 2, 3, 0]]);
 });
+
+for (const [declined, state] of [["", "cancelled"], ["pay 0", "cancelled"], ["report", "dead"]])
+  test(`a batch passes its cancel on in an AggregateError (declined: ${declined || "nothing"})`, async (context) => {
+    const { synod } = connect();
+    const { task: root } = await synod.queue.push("work", null, { backoffMs: 0 });
+    const call = async (/** @type {string} */ name) => {
+      if (name === declined) throw new Error("declined");
+      if (name === "pay 1") await synod.queue.cancel(root);
+    };
+    working(context, synod, async (task) => {
+      const step = (/** @type {string} */ name) => task.step(name, () => call(name));
+      const outcomes = await Promise.allSettled(["pay 0", "pay 1"].map((name) => step(name).then(() => task.receive(name))));
+      outcomes.push(...(await Promise.allSettled([step("report")])));
+      throw new AggregateError(outcomes.flatMap((one) => (one.status === "rejected" ? [/** @type {unknown} */ (one.reason)] : [])));
+    }, { strict: true, cancelGraceMs: 600_000 });
+    assert.equal((await ended(synod, root)).state, state);
+  });

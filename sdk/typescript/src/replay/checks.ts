@@ -1,6 +1,6 @@
 // Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
 
-import { type FailedError, FatalError, OutageError } from "../errors.js";
+import { type FailedError, FatalError, OutageError, TaskCancelled } from "../errors.js";
 import { CUT, unusableOf, verdict } from "../values/providers.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
 import type { Described } from "./failures.js";
@@ -112,6 +112,17 @@ export class Checks {
     return found.length || !(verdict(error) || (error as Error | undefined)?.message === CUT)
       ? found
       : [...this.failedRequests.values()].slice(-1);
+  }
+
+  /** Whether an error passes the cancel on. A batch may add the failures from before the cancel. */
+  endsCancel(error: unknown): boolean {
+    const { cancel } = this.run.replay.records;
+    const membersOf = (one: unknown): unknown[] =>
+      one instanceof AggregateError ? one.errors.flatMap(membersOf) : [one];
+    const isEarlier = (one: unknown): boolean => (this.thrown.get(one)?.order ?? Infinity) < cancel!.order!;
+    const members = cancel ? membersOf(error) : [];
+    const others = members.filter((one) => !(one instanceof TaskCancelled));
+    return others.length < members.length && others.every(isEarlier);
   }
 
   /** Whether a step has followed one of the failures that have led to an error. */

@@ -77,9 +77,7 @@ export class Keys {
     for (const { hold, isLapsed, isRunning, isGivenUp } of callAround().keys ?? []) {
       const text = `\`${call.name}\` would run without the key \`${hold.name}\`, because the task has left its block`;
       if (isLapsed && isRunning)
-        throw new FatalError(
-          `${text}; ${advice(run.task.id, hold)}, after you have undone the effects of all later steps`,
-        );
+        throw new FatalError(`${text}; undo the effects of all steps since its hold, and ${advice(run.task.id, hold)}`);
       if (isGivenUp && !run.replay.records.held.has(hold.holdFence!)) throw new FatalError(text);
     }
   }

@@ -29,7 +29,7 @@ export function valueOf({ result, form }: Stored, copies: boolean): unknown {
 export function advice(task: number, { name, occurrence, inside }: Identity): string {
   const word = (text: string): string => (/^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
   const which = (occurrence > 1 ? ` --occurrence ${occurrence}` : "") + (inside ? ` --inside ${word(inside)}` : "");
-  return `run it again with \`synod queue retry ${task} --from ${word(name)}${which}\``;
+  return `run it again with \`synod queue retry ${task} --from ${word(name)}${which}\`, which also repeats the effects of all later steps`;
 }
 
 /** About the size of a result, in bytes. */

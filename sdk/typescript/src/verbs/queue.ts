@@ -1102,7 +1102,7 @@ export interface RetryOptions {
   children?: "keep" | "replace" | undefined;
   /** Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key. */
   again?: string[] | undefined;
-  /** With `force`: keep the results that have followed the failure or the cancel, except for those of `again`. */
+  /** With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`. */
   keep?: boolean | undefined;
 }
 

@@ -8,7 +8,7 @@ import { type AgentOptions, callAgent } from "../a2a/call.js";
 import { metadataOf, textOf } from "../a2a/parts.js";
 import type { TypedQueue } from "../client/calls.js";
 import type { Synod, Transaction } from "../client/client.js";
-import { FatalError, TaskCancelled } from "../errors.js";
+import { FatalError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { bytes, toApi } from "../names.js";
 import { isNewRound } from "../replay/doubts.js";
@@ -393,7 +393,7 @@ export class Task<Body = Payload> extends Held<Body> {
       if (this.begun?.checks.followsBadReply(error) && (this.terms.strict || this.hasTries(error)))
         this.begun.checks.noteHandledReply();
       // The node ends such a task as cancelled.
-      if (error instanceof TaskCancelled && this.begun?.replay.records.cancel) return undefined;
+      if (this.begun?.checks.endsCancel(error)) return undefined;
       hasFailed = !this.begun?.checks.hasTripped(error);
       if (this.begun?.keys.timeouts.size) await this.begun.keys.noteTimeout(error);
       throw error;

@@ -164,7 +164,7 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     force: bool = "Go on although the task, its parent or a descendant may have compensated.",
     children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it.",
     again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
-    keep: bool = "With `force`: keep the results that have followed the failure or the cancel, except for those of `again`.",
+    keep: bool = "With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.",
 } }
 
 verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."

@@ -28,6 +28,7 @@ mod outdated;
 mod output;
 mod pack;
 mod question;
+mod redone;
 mod reopen;
 mod rows;
 mod seal;

@@ -251,7 +251,7 @@ impl Step<'_> {
         let (StepsStep { name, result, .. }, task) = (step, self.task);
         if result.redacted {
             return Err(Failure::refused(format!(
-                "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`"
+                "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`, which also repeats the effects of all later steps"
             )));
         }
         step.hold_fence.map_or(Ok(()), |held| self.note_shell(held))?;

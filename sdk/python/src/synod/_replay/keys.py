@@ -98,7 +98,7 @@ class Keys:
             text = f"`{key.name}` would run without the key `{block.hold['name']}`, because the task has left its block"
             if block.is_lapsed and block.is_running:
                 raise FatalError(
-                    f"{text}; {advice(task, block.hold)}, after you have undone the effects of all later steps"
+                    f"{text}; undo the effects of all steps since its hold, and {advice(task, block.hold)}"
                 )
             if block.is_given_up and block.hold["hold_fence"] not in self._records.held:
                 raise FatalError(text)

@@ -61,7 +61,8 @@ def advice(task: int, record: Fields) -> str:
     """Say how to run a step again."""
     which = f" --occurrence {record['occurrence']}" if record["occurrence"] > 1 else ""
     inside = f" --inside {shlex.quote(record['inside'])}" if "inside" in record else ""
-    return f"run it again with `synod queue retry {task} --from {shlex.quote(record['name'])}{which}{inside}`"
+    command = f"synod queue retry {task} --from {shlex.quote(record['name'])}{which}{inside}"
+    return f"run it again with `{command}`, which also repeats the effects of all later steps"
 
 
 def result(task: int, record: Fields, function: Any = None) -> Any:

@@ -269,7 +269,7 @@ class Attempts:
         ):
             log.warning("task %s is held back for %g s: %s", held.id, limit.retry_ms / 1000, limit)
             await self._throttle(held, limit, held._causes(error).get("causes"))
-        elif all(map(_is_cancel, members(error))) and held._has_cancel():
+        elif _ends_cancel(held, error):
             log.info("task %s has handled its cancel", held.id)
             try:
                 with held._report() as usage:  # The node ends it as cancelled.
@@ -400,6 +400,12 @@ def _failure(held: Held, error: BaseException) -> Failure:
     is_result = error is held._final and not held._is_halted
     text = reason(error, f"cannot store the result, so the {held._kind} is not tried again" if is_result else "")
     return Failure(text, is_fatal, kind.retry_ms if isinstance(kind, RateLimitedError) else None, more)
+
+
+def _ends_cancel(held: Held, error: BaseException) -> bool:
+    """Whether an error passes the cancel on. A batch may add the failures from before the cancel."""
+    others = [one for one in members(error) if not _is_cancel(one)]
+    return len(others) < len(members(error)) and held._has_cancel_after(others)
 
 
 def _is_cancel(error: BaseException) -> bool:

@@ -245,9 +245,11 @@ class Held(Generic[Body]):
     def _prepare(self) -> None:
         """Called before the function, if it needs a run. It blocks."""
 
-    def _has_cancel(self) -> bool:
-        """Whether its function has learnt that it was cancelled."""
-        return "_run" in self.__dict__ and CANCEL in self.__dict__["_run"].records.by_key
+    def _has_cancel_after(self, errors: list[BaseException]) -> bool:
+        """Whether its function has learnt that it was cancelled, and these are recorded failures from before that."""
+        if not (run := self.__dict__.get("_run")) or not (cancel := run.records.by_key.get(CANCEL)):
+            return False
+        return all(id(error) in run.raised and run.raised[id(error)][1]["order"] < cancel["order"] for error in errors)
 
     def _causes(self, error: BaseException) -> dict[str, Any]:
         """Return what the report of a failure says about recorded steps."""

@@ -1684,7 +1684,7 @@ class Queue(Handle):
             force: Go on although the task, its parent or a descendant may have compensated.
             children: What to do with children that have made calls after their cancel. A retry that meets some is refused without it.
             again: Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
-            keep: With `force`: keep the results that have followed the failure or the cancel, except for those of `again`.
+            keep: With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.
         """
         return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
 

@@ -206,22 +206,6 @@ impl Queues {
         Ok(())
     }
 
-    /// Before a done child runs again.
-    pub(in super::super) fn warn_parent(&mut self, task: Serial, rules: Rules) {
-        let Some(&Owner { parent, step, .. }) =
-            self.tables.owners.get(task).filter(|_| rules.asks_before_retries())
-        else {
-            return;
-        };
-        let row = self.opened(parent).tables.steps.get(&(parent, step)).cloned();
-        if row.is_some_and(|row| row.state == StepState::Done && row.child() == Some(task)) {
-            self.warn(
-                parent,
-                &format!("it keeps the first result of its child, task {task}, which was retried since"),
-            );
-        }
-    }
-
     /// The lowest number of a step and of those inside of it. A step that has not ended has only those.
     fn beginning_of(&self, task: Serial, retry: &Retry<'_>, name: &str) -> Option<u32> {
         let occurrence = retry.occurrence.unwrap_or(1);

@@ -6,6 +6,7 @@
 use super::super::*;
 use super::outdated::examples;
 use super::reopen::Reopening;
+use super::undone::still_cancelling;
 use crate::refusal::conflict;
 use crate::rules::Rules;
 use synod_values::steps::REOPENED;
@@ -29,18 +30,26 @@ impl Queues {
         let (mut left, mut open) = (self.revived_children(task, &[]), Vec::new());
         let mut looks = 0..LOOKS_MAX;
         while let (Some(child), Some(_)) = (left.pop(), looks.next()) {
+            if self.is_unfinished(child) && self.is_cancelling(child) && choice != Some(Children::Replace) {
+                return Err(still_cancelling(child, task));
+            }
             if !matches!(self.state_of(child), Some(State::Dead | State::Cancelled)) {
                 continue;
             }
             self.unseal(child);
             self.tables.unsealed.put(child);
-            if let Some(cancel) = self.cancel_step(child).filter(|_| self.follows_cancel(child)) {
+            // It has not reached its end, so a compensation may have begun without a record.
+            let is_interrupted = self.is_cancelling(child);
+            if let Some(cancel) =
+                self.cancel_step(child).filter(|_| is_interrupted || self.follows_cancel(child))
+            {
                 let has_worked = self.steps_after(child, 0).next().is_some_and(|it| it.0 < cancel);
-                if self.is_cancelling(child) || !has_worked {
+                if !has_worked {
                     self.note_replaced(child);
                     continue;
                 }
-                if choice != Some(Children::Keep) && self.handlers(child).next().is_some() {
+                if choice != Some(Children::Keep) && (is_interrupted || self.handlers(child).next().is_some())
+                {
                     open.push(child);
                     continue;
                 }
@@ -71,6 +80,7 @@ impl Queues {
         }
         let handlers = |tasks: &[Serial]| examples(tasks.iter().flat_map(|task| self.handlers(*task)));
         let (own, below) = (handlers(&tasks[..children]), handlers(&tasks[children..]));
+        let own = if own.is_empty() { "steps that have not ended".into() } else { own };
         let below = if below.is_empty() { below } else { format!(", and their descendants with {below}") };
         conflict(format!(
             "children of task {task} (tasks: {children}, the first is {}) have handled their cancel with {own}{below}; if all have undone their work, add `--children replace`, which repeats it with new idempotency keys; if none has undone anything, add `--children keep`; otherwise first retry those that have undone nothing, as their `synod why` says",
@@ -149,6 +159,7 @@ impl Queues {
 
     /// Lets a task go on where its cancel has met it, with the same idempotency keys.
     fn forget_cancel(&mut self, cx: &Context<'_>, task: Serial, cancel: u32, out: &mut Out) {
+        self.with_course(task, |course| course.cancel = None);
         self.lose_keys_before(task, cancel, cx.settings.rules());
         self.drop_steps(cx, task, cancel, "its parent is retried", out);
     }

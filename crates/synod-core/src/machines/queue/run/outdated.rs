@@ -5,9 +5,10 @@
 
 use super::super::*;
 use super::rows::Details;
+use super::undone::NEW_KEYS;
 use crate::refusal::{conflict, not_found};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_values::steps::series;
+use synod_values::steps::{REOPENED, series};
 
 /// How many steps a refusal names.
 const NAMED_MAX: usize = 5;
@@ -16,7 +17,7 @@ const BATCHES_MAX: usize = 100;
 const ANSWERS: &str = "add `--again STEP` for each that is outdated, such as a sum or a report, which repeats its effects with a new idempotency key; add `--keep` for the others";
 
 /// How `again` names a step.
-fn address(row: &StepRow) -> String {
+pub(super) fn address(row: &StepRow) -> String {
     let path = row.path();
     match row.inside {
         None if row.occurrence == 1 => row.name.to_string(),
@@ -61,7 +62,7 @@ impl Queues {
         out: &mut Out,
     ) -> Result<(), Refusal> {
         let named = retry.again.iter().map(|name| self.named_step(task, retry.inside, name));
-        let (failed, results): (BTreeMap<_, _>, BTreeMap<_, _>) =
+        let (failed, mut results): (BTreeMap<_, _>, BTreeMap<_, _>) =
             named.collect::<Result<Vec<_>, _>>()?.into_iter().partition(|(_, row)| row.has_failed());
         if let Some(row) = failed.values().find(|row| !row.is_again()).filter(|_| !retry.force) {
             return Err(conflict(format!(
@@ -69,6 +70,10 @@ impl Queues {
                 address(row)
             )));
         }
+        let redone = if retry.again.is_empty() { Vec::new() } else { self.reopen_redone(task) };
+        redone.iter().for_each(|(number, _)| drop(results.remove(number)));
+        let numbers = results.keys().chain(redone.iter().map(|it| &it.0));
+        let out_of_turn = numbers.map(|number| self.followers(task, *number)).find(|it| !it.1.is_empty());
         let mut known = before.clone();
         for (number, row) in &results {
             known.extend(self.forget_one(cx, task, *number, row, out)?);
@@ -98,11 +103,17 @@ impl Queues {
         }
         if let Some(row) = sums.first().filter(|_| reopened.is_empty() && !self.is_out_of_order(task)) {
             return Err(conflict(format!(
-                "task {task} has repeated no failed step, so the result of `{}` is not outdated; name that step with `--again` too, or use `--from STEP`",
+                "task {task} has repeated no failed step, so the result of `{}` is not outdated; name that step with `--again` too, or use `--from STEP`; {NEW_KEYS}",
                 address(row)
             )));
         }
-        let is_forced = retry.force && self.check_followers(task, &reopened, &around, retry.keep)?;
+        // Otherwise the question about the followers of the failure has covered those of the sums.
+        let is_in_order = !self.is_out_of_order(task);
+        let inputs = redone.iter().map(|it| &it.1).chain(sums.iter().copied().filter(|_| is_in_order));
+        let out_of_turn = out_of_turn.filter(|_| is_in_order);
+        let is_forced = (retry.force && self.check_followers(task, &reopened, &around, retry.keep)?)
+            | self.check_followers(task, &inputs.collect::<Vec<_>>(), &[], retry.keep)?
+            | out_of_turn.is_some();
         if is_forced {
             self.check_left_blocks(task, &numbered, cx.settings.rules())?;
         }
@@ -122,6 +133,9 @@ impl Queues {
             (course.is_forced, course.batches) = (course.is_forced || is_forced, batches);
             course.warnings.retain(|it| !(is_forced && it.contains("` stays, because")));
         });
+        if let Some((name, followers)) = out_of_turn {
+            self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its result"));
+        }
         Ok(())
     }
 
@@ -203,7 +217,7 @@ impl Queues {
         }
     }
 
-    /// Asks about the results that have followed these failures, except for other items of a batch. True if there are any.
+    /// Asks about the results that have followed these outcomes, except for other items of a batch. True if there are any.
     fn check_followers(
         &self,
         task: Serial,
@@ -240,7 +254,7 @@ impl Queues {
             false => "",
         };
         Err(conflict(format!(
-            "the results of {} in task {task} were recorded after its failure, and would stay; {ANSWERS}{shift}",
+            "the results of {} in task {task} were recorded after a step that runs again, and would stay; {ANSWERS}{shift}",
             examples(open)
         )))
     }

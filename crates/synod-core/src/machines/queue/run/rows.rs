@@ -144,6 +144,8 @@ record! {
         restarts: Option<u32>,
         /// Whether it may have had its effect although it has failed.
         is_in_doubt: bool,
+        /// Whether its child was retried after it had given this result.
+        is_redone: bool,
     }
     /// The step that spawned a task.
     #[derive(Copy)]

@@ -117,6 +117,10 @@ impl Queues {
     pub(super) fn dismiss(&mut self, task: Serial, text_bytes: usize, payload: Option<Spot>) {
         self.tables.run_memory.set(self.tables.run_memory.get() - memory(text_bytes));
         self.with_run(task, |run| run.rows -= 1);
+        self.release_payload(task, payload);
+    }
+
+    pub(super) fn release_payload(&mut self, task: Serial, payload: Option<Spot>) {
         let Some(Spot { index, ordinal, len, number }) = payload else { return };
         self.tables.spots.del((index, ordinal, task, number));
         self.tables.spot_mentions.del(task, number.into());

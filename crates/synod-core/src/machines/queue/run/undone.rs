@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::{PASSED, REPLACED};
+use synod_values::steps::{PASSED, REOPENED, REPLACED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -16,6 +16,14 @@ pub(super) const NEW_KEYS: &str = "`--from` repeats all later effects, with new 
 /// Follows that after a cancel.
 pub(super) const UNDONE_NOTHING: &str =
     "; if it has undone nothing, retry it with `--force --keep` instead, which keeps all results and keys";
+
+pub(super) fn still_cancelling(child: Serial, task: Serial) -> Refusal {
+    conflict(format!(
+        "task {child}, below task {task}, is still being cancelled; try again when it has ended"
+    ))
+    .because(Reason::Cancelling)
+    .retry_after(100)
+}
 
 impl Queues {
     pub(in super::super) fn check_retry(
@@ -55,11 +63,7 @@ impl Queues {
         }
         // A plain retry takes up the others again.
         match self.loose_ends(task).into_iter().find(|child| forgets || self.is_cancelling(*child)) {
-            Some(child) if self.is_unfinished(child) => Err(conflict(format!(
-                "task {child}, below task {task}, is still being cancelled; try again when it has ended"
-            ))
-            .because(Reason::Cancelling)
-            .retry_after(100)),
+            Some(child) if self.is_unfinished(child) => Err(still_cancelling(child, task)),
             Some(child) => Err(conflict(format!(
                 "task {child}, below task {task}, {}, or add `--force` to go on",
                 self.loose_end(child)
@@ -234,13 +238,16 @@ impl Queues {
         children.take(LOOKS_MAX).filter(has_compensated).collect()
     }
 
-    /// The warnings of descendants about steps that a cancel has left without an outcome.
+    /// The warnings of descendants about steps that a cancel has left without an outcome, and about results that may be outdated.
     fn doubts_below(&self, task: Serial) -> Vec<(Serial, &str)> {
         let (mut parents, mut found, mut looks) = (vec![task], Vec::new(), LOOKS_MAX);
         while let Some(parent) = parents.pop() {
             for (_, child, _) in self.tables.spawned.under(parent).take(looks) {
                 let warnings = self.tables.courses.get(child).into_iter().flat_map(|it| &it.warnings);
-                found.extend(warnings.filter(|it| it.contains(BETWEEN_TRIES)).map(|it| (child, &**it)));
+                let is_done = self.state_of(child) == Some(State::Done);
+                let is_meant =
+                    |text: &&str| text.contains(BETWEEN_TRIES) || is_done && text.contains(REOPENED);
+                found.extend(warnings.map(|it| &**it).filter(is_meant).map(|it| (child, it)));
                 parents.push(child);
                 looks -= 1;
             }

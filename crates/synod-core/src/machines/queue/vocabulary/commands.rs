@@ -265,7 +265,7 @@ verbs! {
             children: Option<Children>,
             /// Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
             again: Vec<&'a str> [0..=100],
-            /// With `force`: keep the results that have followed the failure or the cancel, except for those of `again`.
+            /// With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.
             keep: bool,
         } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,

@@ -73,7 +73,7 @@ impl Record {
             .find(|step| step.kind == kind && step.state == "done")
         {
             Some(step) if step.result.redacted => Err(Failed::fatal(format!(
-                "the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`"
+                "the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`, which also repeats the effects of all later steps"
             ))),
             step => Ok((occurrence, step.map(|step| exact(&step.result.text())))),
         }

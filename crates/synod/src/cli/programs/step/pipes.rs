@@ -84,7 +84,7 @@ impl Step<'_> {
             return Ok(());
         }
         self.abort(format!(
-            "`{:.60}` was recorded with the output of a failed step, which has succeeded since; repeat it with `synod queue retry {} --from STEP`",
+            "`{:.60}` was recorded with the output of a failed step, which has succeeded since; repeat it with `synod queue retry {} --from STEP`, which also repeats the effects of all later steps",
             self.name, self.task
         ))
         .await

@@ -1,0 +1,148 @@
+"""An operator corrects an input or a child, or continues an interrupted cancel. The bank must book each item once."""
+
+import asyncio
+import itertools
+import shlex
+import threading
+from typing import Any
+
+import pytest
+from test_retry_choices import Bank
+from test_sagas import SAGA, fail
+from test_steps import Form, ended
+from workers import both, working
+
+import synod
+from synod import Client, Task
+
+
+@both
+@pytest.mark.parametrize("strict", [False, True])
+def test_again_reads_a_corrected_input_and_pays_only_the_rest(client: Client, form: Form, strict: bool) -> None:
+    bank, accounts = Bank(), ["a", "b", "closed", "d"]
+
+    async def handle(task: Any, wait: Any) -> None:
+        def pay(account: str) -> None:
+            if account == "closed":
+                raise synod.FatalError("declined")
+            bank.book(task.step_key, account, 1)
+
+        for item, account in enumerate(await wait(task.step("read", accounts.copy))):
+            await wait(task.step(f"pay {item}", pay, account))
+
+    task = client.queue.push("work").task
+    with working(client, form(handle), strict=strict):
+        assert ended(client, task).state == "dead"
+        accounts[2] = "c"
+        with pytest.raises(synod.ConflictError, match=r"`pay 0` and 1 more like it .* add `--keep`"):
+            client.queue.retry(task, again=["read"])
+        client.queue.retry(task, again=["read"], keep=True)
+        assert (ended(client, task).state, bank.balances()) == ("done", dict.fromkeys("abcd", 1))
+
+
+@both
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("is_named", [False, True])
+def test_a_parent_takes_the_new_result_of_a_retried_child(
+    client: Client, form: Form, strict: bool, is_named: bool
+) -> None:
+    bank, closed = Bank(), {"1b", "2a"}
+
+    async def handle(task: Any, wait: Any) -> int:
+        def pay(account: str) -> int:
+            fail() if account in closed else bank.book(task.step_key, account, 1)
+            return 1
+
+        if task.body is None:
+            names = [f"artist {n}" if is_named else None for n in range(4)]
+            children = [await wait(task.spawn("work", n, name=name)) for n, name in enumerate(names)]
+            total: int = await wait(task.step("total", sum, await wait(task.gather(children))))
+            return total
+        paid = 0
+        for item, holder in enumerate("abc"):
+            try:
+                paid += await wait(task.step(f"pay {item}", pay, f"{task.body}{holder}"))
+            except OSError:
+                continue
+        return paid
+
+    task = client.queue.push("work").task
+    with working(client, form(handle), strict=strict):
+        assert ended(client, task).result == 10
+        closed.clear()
+        children = [one.child for one in client.queue.steps(task) if one.child]
+        for child, item in (children[1], 1), (children[2], 0):
+            client.queue.retry(child, force=True, again=[f"pay {item}"])
+            assert ended(client, child).result == 3
+        said = client.queue.why(task).because
+        assert any(line.startswith(f"warning of task {children[1]}, below it: `pay 1` is tried again") for line in said)
+        *_, name = shlex.split(next(line for line in said if "first result" in line).split("`")[1])
+        with pytest.raises(synod.ConflictError, match="the results of `total`"):
+            client.queue.retry(task, again=[name])
+        client.queue.retry(task, again=[name, "total"])
+        assert ended(client, task).result == 12
+    assert [one.child for one in client.queue.steps(task) if one.child] == children
+    assert list(bank.balances().values()) == [1] * 12
+    assert "first result" not in " ".join(client.queue.why(task).because)
+
+
+@pytest.mark.parametrize("choice", ["keep", "replace"])
+@pytest.mark.parametrize("handler", ["hangs", "goes on and hangs", "fails"])
+def test_a_retry_asks_about_a_child_that_has_not_finished_its_handler(
+    client: Client, choice: Any, handler: str
+) -> None:
+    bank, cancels, begun, ends = Bank(), itertools.count(), threading.Event(), threading.Event()
+
+    def handle(task: Task) -> None:
+        def report() -> None:
+            bank.book(task.step_key, "order", 0 if choice == "keep" else -1)
+            begun.set()
+            if handler == "fails":
+                raise synod.FatalError("no report")
+            assert ends.wait(60)
+
+        if not task.body:
+            return task.gather([task.spawn("work", "order")]) and None
+        task.step("pay", lambda: bank.book(task.step_key, "order", 1))
+        try:
+            task.step("stop", lambda: next(cancels) or client.queue.cancel(root).index)
+            task.step("next", int)
+        except synod.TaskCancelled:
+            if handler == "goes on and hangs":
+                task.step("notify", int)
+            task.step("report", report)
+            raise
+
+    root = client.queue.push("work").task
+    with working(client, handle, concurrency=4, **SAGA):
+        assert begun.wait(60)
+        if handler != "fails":
+            client.queue.cancel(next(one.child for one in client.queue.steps(root) if one.child), force=True)
+        ended(client, root)
+        ends.set()
+        with pytest.raises(synod.ConflictError, match="--children keep"):
+            client.queue.retry(root, force=True)
+        client.queue.retry(root, force=True, children=choice)
+        assert (ended(client, root).state, bank.balances()) == ("done", {"order": 1})
+
+
+@pytest.mark.parametrize(("declined", "state"), [(None, "cancelled"), ("pay 0", "cancelled"), ("report", "dead")])
+def test_a_batch_passes_its_cancel_on_in_a_group(client: Client, declined: str | None, state: str) -> None:
+    def call(name: str) -> None:
+        if name == declined:
+            raise synod.FatalError("declined")
+        if name == "pay 1":
+            client.queue.cancel(root)
+
+    async def handle(task: synod.AsyncTask) -> None:
+        async def bill(name: str) -> None:
+            await task.step(name, call, name)
+            await task.receive(name)
+
+        errors = await asyncio.gather(bill("pay 0"), bill("pay 1"), return_exceptions=True)
+        errors += await asyncio.gather(task.step("report", call, "report"), return_exceptions=True)
+        raise ExceptionGroup("payments", [one for one in errors if one])  # noqa: F821
+
+    root = client.queue.push("work").task
+    with working(client, handle, **SAGA):
+        assert ended(client, root).state == state
