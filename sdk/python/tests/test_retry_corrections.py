@@ -146,3 +146,103 @@ def test_a_batch_passes_its_cancel_on_in_a_group(client: Client, declined: str |
     root = client.queue.push("work").task
     with working(client, handle, **SAGA):
         assert ended(client, root).state == state
+
+
+def test_again_reads_the_corrected_input_of_a_done_task_but_repeats_no_item(client: Client) -> None:
+    bank, accounts = Bank(), ["a", "b"]
+
+    def handle(task: Task) -> int:
+        for item, account in enumerate(read := task.step("read", accounts.copy)):
+            task.step(f"pay {item}", lambda name: bank.book(task.step_key, name, 1), account)
+        return task.step("count", len, read)
+
+    task = client.queue.push("work").task
+    with working(client, handle, strict=True):
+        assert ended(client, task).result == 2
+        accounts.append("c")
+        with pytest.raises(synod.ConflictError, match="corrected what it reads, add `--keep`"):
+            client.queue.retry(task, again=["read"])
+        with pytest.raises(synod.ConflictError, match="`pay 1` is not outdated"):
+            client.queue.retry(task, again=["read", "pay 1"], keep=True)
+        client.queue.retry(task, again=["read", "count"], keep=True)
+        assert (ended(client, task).result, bank.balances()) == (3, dict.fromkeys("abc", 1))
+
+
+def test_only_replace_repeats_the_work_of_a_done_or_deleted_child(client: Client) -> None:
+    calls = list[str]()
+
+    def child(task: Task) -> None:
+        task.step("pay", calls.append, task.body)
+        if task.body == "dead":
+            raise synod.FatalError("declined")
+
+    def parent(task: Task) -> None:
+        task.gather([task.spawn("work", name, name=name) for name in ("done", "dead")], return_exceptions=True)
+        task.step("total", int)
+
+    task = client.queue.push("top").task
+    with working(client, child), working(client, parent, "top"):
+        ended(client, task)
+        client.queue.retry(done := client.queue.steps(task, all=True).steps[0].child, from_="pay")
+        ended(client, done)
+        client.queue.retry(task, from_="total")
+        assert ended(client, task).state == "done"
+        assert "keeps the first result" in " ".join(client.queue.why(task).because)
+        client.queue.retry(task, again=["done", "total"])
+        ended(client, task)
+        client.queue.retry(done, from_="pay")
+        ended(client, done)
+        client.queue.purge("work", ended=True)
+        client.queue.retry(task, again=["total"])
+        assert ended(client, task).state == "done"
+        assert "keeps the first result" in " ".join(client.queue.why(task).because)
+        for name, said in ("done", "is a child with a result"), ("dead", "is deleted"):
+            calls.clear()
+            how: Any = {"again": [name], "force": True, "keep": True}
+            with pytest.raises(synod.ConflictError, match=f"{said}.*--children replace"):
+                client.queue.retry(task, **how)
+            client.queue.retry(task, children="replace", **how)
+            assert (ended(client, task).state, calls) == ("done", [name])
+
+
+def test_retention_keeps_the_children_that_a_dead_parent_has_dismissed(client: Client) -> None:
+    bank, is_mended, has_paid = Bank(), threading.Event(), threading.Event()
+
+    def child(task: Task) -> None:
+        if task.body == "slow":
+            task.step("pay", lambda: bank.book(task.step_key, "slow", 1) or has_paid.set())
+            task.receive("go")
+        elif has_paid.wait(60) and not is_mended.is_set():
+            raise synod.FatalError("declined")
+
+    def parent(task: Task) -> None:
+        task.gather([task.spawn("work", name) for name in ("slow", "failing")])
+
+    task = client.queue.push("top").task
+    with working(client, child, concurrency=2, **SAGA), working(client, parent, "top", **SAGA):
+        assert ended(client, task).state == "dead"
+        slow = client.queue.steps(task, all=True).steps[0].child
+        assert ended(client, slow).state == "cancelled"
+        client.queue.purge("work", ended=True)
+        is_mended.set()
+        client.queue.retry(task)
+        next(one for one in client.events(after="0", event="queue.retried") if one.data["task"] == slow)
+        client.queue.signal(slow, "go")
+        assert (ended(client, task).state, bank.balances()) == ("done", {"slow": 1})
+
+
+def test_the_plain_retry_of_a_plain_task_warns_of_a_deleted_child(client: Client) -> None:
+    def child(task: Task) -> None:
+        raise synod.FatalError("declined")
+
+    def parent(task: Task) -> None:
+        task.gather([task.spawn("work", None)], return_exceptions=True)
+
+    task = client.queue.push("top").task
+    with working(client, child), working(client, parent, "top"):
+        assert ended(client, task).state == "done"
+    client.queue.purge("work", ended=True)
+    client.queue.retry(task, again=["work"], force=True, children="replace")
+    client.queue.cancel(task)
+    client.queue.retry(task)
+    assert "is deleted, so a new child repeats its work" in " ".join(client.queue.why(task).because)

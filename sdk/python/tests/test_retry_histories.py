@@ -40,8 +40,9 @@ class History:
             self.dice.randrange(2 * len(self.accounts)): pick([False, False, True]) for _ in range(pick([0, 1, 2]))
         }
         self.cancels_root, self.calls = pick([False, True, True]), itertools.count()
+        self.purges = pick([False, False, True])
         self.keys = defaultdict[str, set[str]](set)
-        self.root = client.queue.push("work", "", **PUSH).task
+        self.root = client.queue.push("top", "", **PUSH).task
 
     def pay(self, task: AsyncTask, account: str) -> int:
         if (force := self.cancels.get(next(self.calls))) is not None:
@@ -98,7 +99,7 @@ class History:
         """Wait until all tasks have ended, and return those that no other has replaced."""
         queue = self.client.queue
         for _ in range(100):
-            tasks = list(queue.list(queue="work"))
+            tasks = list(queue.list())
             if all(one.state in ENDED for one in tasks):
                 assert not {account: keys for account, keys in self.keys.items() if len(keys) > 1}
                 return sorted(one.task for one in tasks if "in its place" not in " ".join(queue.why(one.task).because))
@@ -118,7 +119,12 @@ class History:
 
     def retry_somehow(self) -> None:
         task, pick = self.dice.choice(self.at_rest()), self.dice.choice
-        again = [name for name in ["read", "sum", *self.failed(task)] if self.dice.random() < 0.3]
+        if self.purges and pick([False, True]):
+            with suppress(synod.NotFoundError):
+                self.client.queue.purge("work", ended=True)
+            task = self.root
+        children = [one.name for one in self.client.queue.steps(task) if one.child]
+        again = [name for name in ["read", "sum", *self.failed(task), *children[:1]] if self.dice.random() < 0.3]
         flags = {"force": pick([False, True]), "keep": pick([False, True]), "children": pick([None, "keep"])}
         self.retry(task, again=again, **flags)
 
@@ -126,7 +132,7 @@ class History:
 @pytest.mark.parametrize("seed", range(SEEDS))
 def test_retries_that_keep_the_work_pay_each_account_once(client: Client, seed: int) -> None:
     history = History(client, seed)
-    with working(client, history.handle, **history.options):
+    with working(client, history.handle, **history.options), working(client, history.handle, "top", **history.options):
         for _ in range(12):
             history.retry_somehow()
             if history.faults and history.dice.random() < 0.3:
@@ -138,6 +144,8 @@ def test_retries_that_keep_the_work_pay_each_account_once(client: Client, seed: 
             for task in history.at_rest():
                 history.retry(task, force=True, keep=True, children="keep", again=history.failed(task))
                 history.at_rest()
+        if history.purges:  # The retry of a deleted child is refused.
+            return
         assert sorted(history.keys) == history.accounts
         for task in reversed(history.at_rest()):
             history.retry(task, force=True, keep=True, again=["sum"])

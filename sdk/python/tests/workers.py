@@ -12,9 +12,9 @@ from synod import AsyncClient, Client, Worker
 
 
 @contextmanager
-def working(client: Client, handler: Callable[[Any], Any], **options: Any) -> Iterator[None]:
-    """Run a worker of the queue or pipeline `work` for the time of a block."""
-    worker = Worker("work", handler, client=client, **options)
+def working(client: Client, handler: Callable[[Any], Any], queue: str = "work", **options: Any) -> Iterator[None]:
+    """Run a worker of a queue or pipeline for the time of a block."""
+    worker = Worker(queue, handler, client=client, **options)
     thread = Thread(target=worker.run, daemon=True)
     thread.start()
     try:

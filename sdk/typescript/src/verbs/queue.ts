@@ -1098,7 +1098,7 @@ export interface RetryOptions {
   inside?: string | undefined;
   /** Go on although the task, its parent or a descendant may have compensated. */
   force?: boolean | undefined;
-  /** What to do with children that have made calls after their cancel. A retry that meets some is refused without it. */
+  /** What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names. */
   children?: "keep" | "replace" | undefined;
   /** Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key. */
   again?: string[] | undefined;

@@ -162,7 +162,7 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     occurrence: Option<u64> = "The step's position among the steps with this name, from 1. Default 1.",
     inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
     force: bool = "Go on although the task, its parent or a descendant may have compensated.",
-    children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it.",
+    children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.",
     again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
     keep: bool = "With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.",
 } }

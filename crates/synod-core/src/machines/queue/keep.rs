@@ -1,6 +1,7 @@
 //! What outlasts the usual retention: request keys of unfinished tasks, unique keys of ended ones, and failed children.
 
 use super::*;
+use crate::rules::Rules;
 use crate::window::{Key, Known};
 use crate::{record, refusal};
 
@@ -89,14 +90,16 @@ impl Queues {
     }
 
     /// Exempts a failed child from deletion, because a retry of its parent would continue it. False for any other task.
-    pub(super) fn pin(&mut self, task: Serial) -> bool {
-        let (Some(&row), Some(&Owner { parent, step, .. })) =
-            (self.tables.tasks.get(task), self.tables.owners.get(task))
-        else {
-            return false;
+    ///
+    /// A child that its parent has dismissed has no owner, and counts as failed even if it is done.
+    pub(super) fn pin(&mut self, task: Serial, rules: Rules) -> bool {
+        let Some(&row) = self.tables.tasks.get(task) else { return false };
+        let parent = match self.tables.owners.get(task) {
+            Some(owner) => Some(owner.parent).filter(|_| row.state != State::Done),
+            None => self.line_up_from(task).nth(1).filter(|_| rules.asks_before_retries()),
         };
-        let is_needed = row.state != State::Done
-            && self.tables.spawned.has((parent, task, step))
+        let Some(parent) = parent else { return false };
+        let is_needed = self.tables.spawned.first((parent, task, 0), (parent, task, u32::MAX)).is_some()
             && self.tables.tasks.get(parent).is_some_and(|parent| parent.state != State::Done);
         if is_needed {
             self.tables.ended.del((row.queue, row.at, task));

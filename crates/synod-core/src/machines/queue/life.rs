@@ -361,7 +361,7 @@ impl Queues {
     }
 
     fn let_expire(&mut self, task: Serial, settings: &Settings) {
-        if !(settings.rules().keeps_what_runs_need() && self.pin(task)) {
+        if !(settings.rules().keeps_what_runs_need() && self.pin(task, settings.rules())) {
             self.forget(task);
         }
     }

@@ -176,8 +176,8 @@ impl Queues {
         let is_reordered = is_forced || is_strict && warnings.iter().any(|it| says_so(it));
         if is_reordered && !retry.force && cx.settings.rules().forces_strict_tasks() {
             return Err(refusal::conflict(format!(
-                "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; check those with `synod queue steps {task}`, and add `--force`{}",
-                if is_forced { ", or repeat only this step with `--again`" } else { "" }
+                "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; {}check those with `synod queue steps {task}`, and add `--force`",
+                if is_forced { "repeat only this step with `--again`, or " } else { "" }
             )));
         }
         let is_inside =
@@ -203,6 +203,7 @@ impl Queues {
         }
         self.warn_parent(task, cx.settings.rules());
         self.forget_from(cx, task, first, "its parent is retried from an earlier step", out);
+        self.warn_of_redone(task);
         Ok(())
     }
 

@@ -24,14 +24,15 @@ impl Queues {
         &mut self,
         cx: &Context<'_>,
         task: Serial,
-        &Retry { children: choice, force, .. }: &Retry<'_>,
+        retry: &Retry<'_>,
         out: &mut Out,
     ) -> Result<(), Refusal> {
+        let (choice, force) = (retry.children, retry.force);
         let (mut left, mut open) = (self.revived_children(task, &[]), Vec::new());
         let mut looks = 0..LOOKS_MAX;
         while let (Some(child), Some(_)) = (left.pop(), looks.next()) {
-            if self.is_unfinished(child) && self.is_cancelling(child) && choice != Some(Children::Replace) {
-                return Err(still_cancelling(child, task));
+            if choice != Some(Children::Replace) {
+                self.check_continues(task, child, retry)?;
             }
             if !matches!(self.state_of(child), Some(State::Dead | State::Cancelled)) {
                 continue;
@@ -66,6 +67,32 @@ impl Queues {
             }
             self.note_replaced(child);
         }
+        Ok(())
+    }
+
+    /// Refuses to let a new child repeat the work of one that cannot go on.
+    fn check_continues(&mut self, task: Serial, child: Serial, retry: &Retry<'_>) -> Result<(), Refusal> {
+        if self.is_unfinished(child) && self.is_cancelling(child) || self.tables.orphans.has(child) {
+            return Err(still_cancelling(child, task));
+        }
+        if self.tables.tasks.has(child) {
+            return Ok(());
+        }
+        let what = format!(
+            "task {child}, below task {task}, is deleted, so a new child repeats its work with new idempotency keys"
+        );
+        // The plain retry of a plain task works as in 0.3.
+        if retry.force
+            || retry.children.is_some()
+            || !retry.again.is_empty()
+            || self.course(task).is_strict
+            || self.has_grace(task)
+        {
+            return Err(conflict(format!(
+                "{what}; check what it had done, undo that, and add `--children replace`"
+            )));
+        }
+        self.warn(task, &what);
         Ok(())
     }
 

@@ -72,6 +72,13 @@ impl Queues {
         }
         let redone = if retry.again.is_empty() { Vec::new() } else { self.reopen_redone(task) };
         redone.iter().for_each(|(number, _)| drop(results.remove(number)));
+        let is_replaced = |row: &&StepRow| row.child().is_some() && retry.children != Some(Children::Replace);
+        if let Some(row) = results.values().find(is_replaced) {
+            return Err(conflict(format!(
+                "`{}` of task {task} is a child with a result, and a new child would repeat its work with new idempotency keys; leave it out of `--again`, or add `--children replace`",
+                address(row)
+            )));
+        }
         let numbers = results.keys().chain(redone.iter().map(|it| &it.0));
         let out_of_turn = numbers.map(|number| self.followers(task, *number)).find(|it| !it.1.is_empty());
         let mut known = before.clone();
@@ -101,11 +108,8 @@ impl Queues {
                 address(row)
             )));
         }
-        if let Some(row) = sums.first().filter(|_| reopened.is_empty() && !self.is_out_of_order(task)) {
-            return Err(conflict(format!(
-                "task {task} has repeated no failed step, so the result of `{}` is not outdated; name that step with `--again` too, or use `--from STEP`; {NEW_KEYS}",
-                address(row)
-            )));
+        if reopened.is_empty() && !self.is_out_of_order(task) {
+            sums.iter().try_for_each(|row| self.check_corrected(task, row, retry.keep))?;
         }
         // Otherwise the question about the followers of the failure has covered those of the sums.
         let is_in_order = !self.is_out_of_order(task);
@@ -137,6 +141,23 @@ impl Queues {
             self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its result"));
         }
         Ok(())
+    }
+
+    /// Without a repeated failure, only a corrected source outdates a result. That is no item of a batch.
+    fn check_corrected(&self, task: Serial, row: &StepRow, is_meant: bool) -> Result<(), Refusal> {
+        let own = series(&row.name);
+        let alike =
+            self.steps_after(task, 0).filter(|(_, it)| it.inside == row.inside && series(&it.name) == own);
+        // A step has left a record in its place.
+        let advice = match alike.count() > usize::from(row.kind == StepKind::Step) {
+            true => format!("name that step with `--again` too, or use `--from STEP`; {NEW_KEYS}"),
+            false if is_meant => return Ok(()),
+            false => "name that step with `--again` too; if you have corrected what it reads, add `--keep`, which runs it with a new idempotency key, and keeps the results that you do not name".into(),
+        };
+        Err(conflict(format!(
+            "task {task} has repeated no failed step, so the result of `{}` is not outdated; {advice}",
+            address(row)
+        )))
     }
 
     /// The step with this name or path that has a result or has failed.

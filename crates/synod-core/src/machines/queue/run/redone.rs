@@ -10,6 +10,13 @@ use crate::rules::Rules;
 
 const KEEPS_FIRST: &str = "it keeps the first result of its child";
 
+fn warning(parent: Serial, row: &StepRow) -> String {
+    let (child, name) = (row.child().unwrap_or(Serial(0)), address(row).replace('\'', r"'\''"));
+    format!(
+        "{KEEPS_FIRST}, task {child}, which was retried since; `synod queue retry {parent} --again '{name}'` takes the new results of all such children"
+    )
+}
+
 impl Queues {
     /// Before a done child runs again.
     pub(in super::super) fn warn_parent(&mut self, task: Serial, rules: Rules) {
@@ -22,29 +29,35 @@ impl Queues {
         let has_result = |row: &&mut StepRow| row.state == StepState::Done && row.child() == Some(task);
         let Some(row) = self.tables.steps.edit(&(parent, step)).filter(has_result) else { return };
         row.details.get_or_insert_default().is_redone = true;
-        let name = address(row).replace('\'', r"'\''");
-        self.warn(parent, &format!(
-            "{KEEPS_FIRST}, task {task}, which was retried since; `synod queue retry {parent} --again '{name}'` takes the new one"
-        ));
+        let text = warning(parent, row);
+        self.warn(parent, &text);
     }
 
-    /// Reopens the steps of these children, and returns them.
+    /// Restores the warnings about the results that a task still keeps.
+    pub(super) fn warn_of_redone(&mut self, task: Serial) {
+        for (_, row) in self.redone(task) {
+            self.warn(task, &warning(task, &row));
+        }
+    }
+
+    fn redone(&self, task: Serial) -> Vec<(u32, StepRow)> {
+        let rows =
+            self.steps_after(task, 0).filter(|(_, row)| row.details.as_ref().is_some_and(|it| it.is_redone));
+        rows.map(|(number, row)| (number, row.clone())).collect()
+    }
+
+    /// Reopens the steps of these children, and returns them. A deleted child has no new result to give.
     pub(super) fn reopen_redone(&mut self, task: Serial) -> Vec<(u32, StepRow)> {
-        let is_redone = |row: &StepRow| {
-            row.details.as_ref().is_some_and(|it| it.is_redone)
-                && row.child().is_some_and(|child| self.tables.owners.has(child))
-        };
-        let rows = self.steps_after(task, 0).filter(|(_, row)| is_redone(row));
-        let rows: Vec<_> = rows.map(|(number, row)| (number, row.clone())).collect();
+        let mut rows = self.redone(task);
+        rows.retain(|(_, row)| row.child().is_some_and(|child| self.tables.tasks.has(child)));
         for (number, row) in &rows {
             self.release_payload(task, row.result);
             let details = Details { child: row.child(), again: true, ..Details::default() };
             let reopened = StepRow { state: StepState::Dead, result: None, ..row.clone() };
             self.tables.steps.put((task, *number), reopened.with(details));
         }
-        self.with_course(task, |course| {
-            course.warnings.retain(|it| rows.is_empty() || !it.starts_with(KEEPS_FIRST));
-        });
+        self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(KEEPS_FIRST)));
+        self.warn_of_redone(task);
         rows
     }
 }
