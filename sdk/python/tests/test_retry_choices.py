@@ -223,10 +223,11 @@ def test_again_repeats_the_failures_that_a_batch_has_handled(client: Client, for
         assert (ended(client, task).result, bank.balances()) == (5, dict.fromkeys("01234", 1))
 
 
-def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: Client) -> None:
+@pytest.mark.parametrize(("count", "said"), [(2, "of `ship` .* by position"), (3, "has skipped a call of `ship`")])
+def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: Client, count: int, said: str) -> None:
     def handle(task: Task) -> None:
         errors = list[OSError]()
-        for item in range(3):
+        for item in range(count):
             try:
                 task.step("pay", lambda number: number or fail(), item)
                 task.step("ship", int, item)
@@ -236,9 +237,9 @@ def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: 
 
     with working(client, handle, strict=True):
         ended(client, task := client.queue.push("work").task)
-    with pytest.raises(synod.ConflictError, match=r"of `ship` and 1 more like it .* by position"):
+    with pytest.raises(synod.ConflictError, match=said):
         client.queue.retry(task, force=True)
-    for name in "pay", "ship":
+    for name in ("pay", "ship")[: count - 1]:
         with pytest.raises(synod.ConflictError, match=f"several steps named `{name}`"):
             client.queue.retry(task, force=True, again=[name])
 

@@ -4,6 +4,7 @@ import asyncio
 import itertools
 import shlex
 import threading
+from contextlib import suppress
 from typing import Any
 
 import pytest
@@ -246,3 +247,40 @@ def test_the_plain_retry_of_a_plain_task_warns_of_a_deleted_child(client: Client
     client.queue.cancel(task)
     client.queue.retry(task)
     assert "is deleted, so a new child repeats its work" in " ".join(client.queue.why(task).because)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("end", ["raises", "reports"])
+@pytest.mark.parametrize("failing", ["check 0", "check 2", "check 4", "pay 2", "slip 2"])
+@pytest.mark.parametrize("is_parallel", [False, True])
+def test_no_item_gets_the_records_of_another_one(
+    client: Client, strict: bool, end: str, failing: str, is_parallel: bool
+) -> None:
+    calls, faults = list[str](), {failing}
+
+    def call(name: str) -> None:
+        fail() if name in faults and not faults.remove(name) else calls.append(name)
+
+    async def handle(task: synod.AsyncTask) -> None:
+        async def grant(item: int) -> None:
+            for name in "check", "pay", "slip":
+                await task.step(name, call, f"{name} {item}")
+
+        groups = [range(5)] if is_parallel else [[item] for item in range(5)]
+        outcomes = [one for own in groups for one in await asyncio.gather(*map(grant, own), return_exceptions=True)]
+        for error in filter(None, outcomes):
+            raise error if end == "raises" else ValueError("a grant has failed")
+
+    task = client.queue.push("work", backoff_ms=0).task
+    with working(client, handle, strict=strict):
+        for how in {}, {"force": True, "keep": True}:
+            if ended(client, task).state == "dead":
+                with suppress(synod.ConflictError):
+                    client.queue.retry(task, **how)
+        state = ended(client, task).state
+    assert len(calls) == len(set(calls))
+    if failing in ("check 0", "check 2", "pay 2") and not is_parallel:
+        assert state == "dead"
+        assert (strict and end == "reports") or "each other's records" in " ".join(client.queue.why(task).because)
+    elif not (strict and end == "reports"):
+        assert (state, len(calls)) == ("done", 15)

@@ -32,6 +32,7 @@ mod redone;
 mod reopen;
 mod rows;
 mod seal;
+mod shifted;
 mod show;
 mod signal;
 mod stall;
