@@ -284,3 +284,18 @@ def test_no_item_gets_the_records_of_another_one(
         assert (strict and end == "reports") or "each other's records" in " ".join(client.queue.why(task).because)
     elif not (strict and end == "reports"):
         assert (state, len(calls)) == ("done", 15)
+
+
+def test_a_sum_that_was_named_twice_before_it_ran_can_be_made_again(client: Client) -> None:
+    sums = itertools.count()
+
+    def handle(task: Task) -> int:
+        return task.step("sum", next, sums)
+
+    task = client.queue.push("work").task
+    for retries in 2, 1, 0:
+        with working(client, handle):
+            assert ended(client, task).result == 2 - retries
+        for _ in range(retries):
+            client.queue.cancel(task)
+            client.queue.retry(task, again=["sum"], keep=True)

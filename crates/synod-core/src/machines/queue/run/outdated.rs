@@ -42,6 +42,11 @@ pub(super) fn examples<'r>(rows: impl IntoIterator<Item = &'r StepRow>) -> Strin
     named.chain(others).collect::<Vec<_>>().join(", ")
 }
 
+/// Whether this failure only stands for a result that `again` has forgotten.
+fn is_forgotten(row: &StepRow) -> bool {
+    row.details.as_ref().is_some_and(|it| it.restarts > Some(u32::MAX / 2))
+}
+
 fn is_result(row: &StepRow) -> bool {
     matches!(row.kind, StepKind::Step | StepKind::Child | StepKind::Answer) && row.state == StepState::Done
 }
@@ -101,7 +106,8 @@ impl Queues {
         let mut batches = self.course(task).batches;
         let numbers =
             reopened.iter().copied().filter(|row| row.occurrence > 1 || row.name.contains(char::is_numeric));
-        for row in failed.values().chain(numbers) {
+        let items = failed.values().filter(|row| !is_forgotten(row));
+        for row in items.chain(numbers) {
             let own = series(&row.name).into();
             batches.extend((batches.len() < BATCHES_MAX && !batches.contains(&own)).then_some(own));
         }
