@@ -40,11 +40,7 @@ def some_changes(dice: random.Random, group: int, count: int) -> list[dict[str, 
 
 
 @pytest.mark.parametrize("writers", [1, 3])
-def test_changes_in_any_order_give_the_same_graph(
-    driver: neo4j.Driver, writer: Writer, writers: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    # This database has no locks, so a large batch can lose to the other writers until they have run out of work.
-    monkeypatch.setattr("synod.neo4j._graph.PATIENCE", 3_600.0)
+def test_changes_in_any_order_give_the_same_graph(driver: neo4j.Driver, writer: Writer, writers: int) -> None:
     seed = random.randrange(2**32)
     print("seed", seed)
     dice, schema = random.Random(seed), Schema(LABELS, TYPES)
