@@ -223,14 +223,17 @@ def test_again_repeats_the_failures_that_a_batch_has_handled(client: Client, for
         assert (ended(client, task).result, bank.balances()) == (5, dict.fromkeys("01234", 1))
 
 
-@pytest.mark.parametrize(("count", "said"), [(2, "of `ship` .* by position"), (3, "has skipped a call of `ship`")])
+@pytest.mark.parametrize(
+    ("count", "said"), [(5, "of `ship` and 1 more like it .* by position"), (3, "has skipped a call of `ship`")]
+)
 def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: Client, count: int, said: str) -> None:
     def handle(task: Task) -> None:
         errors = list[OSError]()
         for item in range(count):
             try:
                 task.step("pay", lambda number: number or fail(), item)
-                task.step("ship", int, item)
+                if item < 3:
+                    task.step("ship", int, item)
             except OSError as error:
                 errors.append(error)
         raise errors[0]
@@ -239,7 +242,7 @@ def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: 
         ended(client, task := client.queue.push("work").task)
     with pytest.raises(synod.ConflictError, match=said):
         client.queue.retry(task, force=True)
-    for name in ("pay", "ship")[: count - 1]:
+    for name in "pay", "ship":
         with pytest.raises(synod.ConflictError, match=f"several steps named `{name}`"):
             client.queue.retry(task, force=True, again=[name])
 
