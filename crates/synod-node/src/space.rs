@@ -426,11 +426,10 @@ impl Space {
         self.shared.source.sleep_for(least.chain(quiet).chain(asked).chain(adds).min()?)
     }
 
-    /// Idle work: confirm the last frame and write the event log. If expired data can be removed or a checkpoint was deferred, a pulse triggers a checkpoint, because no request will.
+    /// Idle work: confirm the last frame and write the event log. If a checkpoint is due, a pulse triggers it, because no request will.
     fn do_idle_work(&mut self) -> Result<(), Fatal> {
         self.busy = None;
-        let is_due = self.can_free() || self.rush.is_owed;
-        if self.may_write() && !self.making && is_due {
+        if self.may_write() && !self.making && self.is_checkpoint_due() {
             if self.may_mark() {
                 self.rush.end(self.shared.source.elapsed(), self.parts.replica.fold.index().0);
                 return self.pulse();

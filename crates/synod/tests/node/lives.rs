@@ -42,6 +42,16 @@ fn a_checkpoint_that_was_due_in_a_rush_is_made_without_another_request() {
 }
 
 #[test]
+fn what_was_written_during_a_checkpoint_gets_one_without_another_request() {
+    let bed = Bed::new();
+    let put = format!(r#"{{"topic":"t","body":"{}"}}"#, "x".repeat(700_000));
+    // The third request has the first mark. The others come before the checkpointer has rested.
+    let indexes: Vec<_> =
+        (0..6).map(|_| field_of(&bed.say("heron", "topic.publish", &put), "index")).collect();
+    patiently(|| bed.space().status().checkpoint_index >= indexes[4]);
+}
+
+#[test]
 fn checkpoint_and_log_restore_the_state() {
     let mut bed = Bed::new();
     fill(&bed);

@@ -227,8 +227,8 @@ impl Space {
         // Only processor time counts as work: on a busy machine, the checkpointer mostly waits.
         let took = now.saturating_sub(self.marked).min(worked);
         self.rests_until = now + (took * RESTS).clamp(REST_MIN, REST_MAX);
-        if self.can_free() {
-            // Schedule idle work again: data released during this checkpoint needs another one.
+        if self.is_checkpoint_due() {
+            // Schedule idle work again: what was written or released during this checkpoint needs another one.
             self.busy = Some(self.shared.source.elapsed());
         }
         match made {

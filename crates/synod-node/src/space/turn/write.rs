@@ -88,13 +88,16 @@ impl Space {
     fn wants_mark(&mut self) -> bool {
         let (now, index) = (self.shared.source.elapsed(), self.parts.replica.fold.index().0);
         self.rush.look(now, index, || disk(&self.shared.files.log_dir()).map_or(0, |(free, _)| free));
-        let is_due = self.may_mark()
-            && (self.can_free() || self.rush.is_owed || self.parts.grown + self.freed() >= self.worth_it());
-        is_due && !self.rush.defers(index, self.parts.grown)
+        self.may_mark() && self.is_checkpoint_due() && !self.rush.defers(index, self.parts.grown)
+    }
+
+    /// Whether a checkpoint is to be made as soon as the checkpointer is free.
+    pub(crate) fn is_checkpoint_due(&self) -> bool {
+        self.can_free() || self.rush.is_owed || self.parts.grown + self.freed() >= self.worth_it()
     }
 
     /// Whether a checkpoint would let disk space be freed, also if the log has not grown.
-    pub(crate) fn can_free(&self) -> bool {
+    fn can_free(&self) -> bool {
         let (fold, freed) = (&self.parts.replica.fold, self.freed());
         self.trailing
             || freed >= self.worth_it()
