@@ -2,6 +2,7 @@
 
 import os
 import random
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from itertools import combinations
 from typing import Any
@@ -91,6 +92,43 @@ def test_a_deletion_meets_a_relationship_that_is_written_at_the_same_time(
     monkeypatch.setattr(_graph, "_apply", overtaken)
     writer.write([{"type": "READ", **loop}], 1)
     assert list(writer.read()) == newer
+
+
+def test_a_slow_batch_does_not_starve_next_to_a_fast_writer(
+    driver: neo4j.Driver, writer: Writer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    other, apply, slow = Writer(driver, LABELS, TYPES, database="neo4j"), _graph._apply, threading.current_thread()
+    has_passed, is_done, node = threading.Event(), threading.Event(), {"label": "File", "id": "a"}
+
+    def overtaken(*args: Any) -> None:
+        apply(*args)
+        if threading.current_thread() is slow:  # It takes as long as the other writer needs, if that may write.
+            has_passed.clear()
+            has_passed.wait(2)
+
+    def hurry() -> None:
+        for count in range(100_000):
+            other.write([{**node, "properties": {"fast": count}}])
+            has_passed.set()
+            if is_done.is_set():
+                return
+
+    writer.write([node])
+    monkeypatch.setattr(_graph, "_apply", overtaken)
+    with ThreadPoolExecutor() as pool:
+        fast = pool.submit(hurry)
+        try:
+            writer.write([{**node, "properties": {"slow": 1}}])
+        finally:
+            is_done.set()
+        fast.result()
+    assert (set(next(writer.read())["properties"]), writer.position(_graph.PRECEDENCE)) == ({"fast", "slow"}, None)
+
+
+def test_a_writer_that_has_died_with_precedence_holds_up_no_other(writer: Writer) -> None:
+    writer.transaction(lambda tx: tx.run(_graph.PRECEDE, source=_graph.PRECEDENCE, batch="dead").consume())
+    writer.write([node := {"label": "File", "id": "a"}])
+    assert (list(writer.read()), writer.position(_graph.PRECEDENCE)) == ([node], None)
 
 
 def test_nodes_can_be_replaced_with_all_relationships_between_them(writer: Writer) -> None:

@@ -13,12 +13,14 @@ from __future__ import annotations
 import json
 import random
 import time
+import uuid
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from itertools import groupby, product
 from typing import Any, NamedTuple, TypeVar
 
 from neo4j import Driver, Transaction
-from neo4j.exceptions import AuthError, ClientError, ConstraintError, Neo4jError, TransientError
+from neo4j.exceptions import AuthError, ClientError, ConstraintError, DriverError, Neo4jError, TransientError
 
 from .._errors import SetupError
 from .._transport.http import cancellation
@@ -33,6 +35,10 @@ PATIENCE = 60.0
 PAUSE_FIRST = 0.02
 """The longest pause before the second try, in seconds; it doubles with each try."""
 PAUSE_MAX = 0.5
+STARVING = 3.0
+"""After conflicts for so many seconds, a batch makes other writers wait. A large one would lose to each small one."""
+PRECEDENCE = "precedence of a writer"
+"""The source of the cursor whose position names that batch."""
 
 LOCK = (
     "UNWIND $ids AS id MERGE (n:`{}` {{id: id}}) ON CREATE SET n.synod_versions = '{{}}' "
@@ -72,6 +78,8 @@ ALL_BETWEEN = (
 
 CONSTRAINT = "CREATE CONSTRAINT IF NOT EXISTS FOR (n:`{}`) REQUIRE n.{} IS UNIQUE"
 TURN = "MERGE (c:SynodCursor {source: $source}) SET c.turns = coalesce(c.turns, 0) + 1"
+PRECEDE = "MERGE (c:SynodCursor {source: $source}) SET c.position = $batch"
+YIELD = "MATCH (c:SynodCursor {source: $source}) WHERE c.position = $batch DELETE c"
 
 
 class Move(NamedTuple):
@@ -91,7 +99,7 @@ class MovedError(Exception):
 
 
 class _ConflictError(TransientError):
-    """Another transaction has deleted a node before this one could lock it."""
+    """Another transaction goes first, or has deleted a node before this one could lock it."""
 
 
 def _is_conflict(error: Neo4jError, last: str) -> bool:
@@ -141,13 +149,33 @@ class Writer:
         news = collect(changes)
         shared = sorted(self._unconstrained & {key.label for key in news if isinstance(key, NodeKey)})
 
+        batch, since, has_asked = uuid.uuid4().hex, time.monotonic(), False
+
+        def send(statement: str) -> None:
+            self.transaction(lambda tx: tx.run(statement, source=PRECEDENCE, batch=batch).consume())
+
+        def after_conflict() -> None:
+            nonlocal since, has_asked
+            # This also takes the place of a writer that has died.
+            if time.monotonic() > since + STARVING:
+                has_asked = True
+                send(PRECEDE)
+                since = time.monotonic()
+
         def work(tx: Transaction) -> None:
+            if _position(tx, PRECEDENCE) not in (None, batch):
+                raise _ConflictError("another writer goes first")
             # Without a constraint, two transactions could create the same node; so they take turns.
             for label in shared:
                 tx.run(TURN, source=f"label {label}").consume()
             _apply(tx, news, move)
 
-        self.transaction(work)
+        try:
+            self.transaction(work, after_conflict)
+        finally:
+            if has_asked:
+                with suppress(Neo4jError, DriverError):  # The next writer takes its place.
+                    send(YIELD)
 
     def position(self, source: str) -> str | None:
         """Return the stored position in a source."""
@@ -183,7 +211,7 @@ class Writer:
         kinds = [row["type"] for row in rows if (row["labelsOrTypes"], row["properties"]) == ([label], [name])]
         return any("UNIQUE" in kind or kind == "NODE_KEY" for kind in kinds)
 
-    def transaction(self, work: Callable[[Transaction], T]) -> T:
+    def transaction(self, work: Callable[[Transaction], T], after_conflict: Callable[[], None] | None = None) -> T:
         """Carry out a transaction, again if it conflicts with another one."""
         pause, last, late = PAUSE_FIRST, "", time.monotonic() + PATIENCE
         while True:
@@ -196,6 +224,8 @@ class Writer:
                 if time.monotonic() > late or not _is_conflict(error, last):
                     raise
                 last = str(error)
+            if after_conflict:
+                after_conflict()
             cancellation().wait(random.uniform(0, pause))
             pause = min(pause * 2, PAUSE_MAX)
 
