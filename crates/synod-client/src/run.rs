@@ -12,6 +12,7 @@ mod keys;
 mod loops;
 mod machine;
 mod reserve;
+mod shifts;
 mod step;
 mod waits;
 
@@ -183,6 +184,9 @@ impl Run {
         call: &Call,
         work: impl Future<Output = Result<(), Failure>>,
     ) -> Result<StepsStep, Failure> {
+        if let Some(reason) = self.with(|state| state.replay.shift(call)) {
+            return self.abort(reason).await;
+        }
         let _opened = Opened(self, call.place);
         self.change(|state| state.replay.open(call.clone()));
         let turn = |has_begun| {

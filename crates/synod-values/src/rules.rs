@@ -313,6 +313,7 @@ impl Rules {
 
     /// A retry asks before it replaces a child that has handled its cancel, or keeps a result that may be outdated.
     /// Failed steps that it does not forget keep their idempotency keys, and replaced children are not retried.
+    /// A repeated step keeps its place among the calls.
     pub fn asks_before_retries(self) -> bool {
         self.0 >= 29
     }

@@ -43,6 +43,13 @@ pub fn series(name: &str) -> String {
     words.map(|word| if word.contains(char::is_numeric) { "0" } else { word }).collect::<Vec<_>>().join(" ")
 }
 
+/// Why a loop does not go on: after the repeat of a step, the calls with this name are not those that were recorded.
+pub fn shifted(name: &str, repeated: &str, occurrence: u64) -> String {
+    format!(
+        "the calls of `{name:.60}` would get each other's records, because the loop has taken another way after `{repeated:.60}#{occurrence}`; complete that item and the other failed ones in a new task, and put the item into the names of these steps"
+    )
+}
+
 /// The name of the step that releases an exclusive key. An SDK may append the key.
 pub fn release(fence: u64) -> String {
     format!("(release {fence})")

@@ -223,15 +223,15 @@ def test_again_repeats_the_failures_that_a_batch_has_handled(client: Client, for
         assert (ended(client, task).result, bank.balances()) == (5, dict.fromkeys("01234", 1))
 
 
-@pytest.mark.parametrize(
-    ("count", "said"), [(5, "of `ship` and 1 more like it .* by position"), (3, "has skipped a call of `ship`")]
-)
-def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: Client, count: int, said: str) -> None:
+@pytest.mark.parametrize("count", [5, 3])
+def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: Client, count: int) -> None:
+    faults = {0}
+
     def handle(task: Task) -> None:
         errors = list[OSError]()
         for item in range(count):
             try:
-                task.step("pay", lambda number: number or fail(), item)
+                task.step("pay", lambda number: number in faults and fail(), item)
                 if item < 3:
                     task.step("ship", int, item)
             except OSError as error:
@@ -240,11 +240,15 @@ def test_force_warns_of_calls_that_would_get_the_records_of_other_items(client: 
 
     with working(client, handle, strict=True):
         ended(client, task := client.queue.push("work").task)
-    with pytest.raises(synod.ConflictError, match=said):
+    with pytest.raises(synod.ConflictError, match=r"of `ship` and 1 more like it .* by position"):
         client.queue.retry(task, force=True)
     for name in "pay", "ship":
         with pytest.raises(synod.ConflictError, match=f"several steps named `{name}`"):
             client.queue.retry(task, force=True, again=[name])
+    faults.clear()
+    client.queue.retry(task, force=True, keep=True)
+    with working(client, handle, strict=True):
+        assert "the calls of `ship` would get each other's records" in ended(client, task).history[-1].reason
 
 
 def test_again_is_only_for_a_task_that_has_repeated_a_failure(client: Client) -> None:

@@ -739,6 +739,7 @@ export interface QueueStepsStep {
   title?: string;
   bookkeeping: boolean;
   restarts?: number;
+  place?: number;
   result_base64?: string;
   result_redacted?: boolean;
 }

@@ -6,6 +6,7 @@
 //! ```
 
 use super::loops::{Miss, Misses, Repeat, Site};
+use super::shifts::Shifts;
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
@@ -59,6 +60,8 @@ pub struct Call {
     /// The highest number of an outcome that its scope had got.
     pub seen: u64,
     pub wait: Option<SuspendWait>,
+    /// For a spawn, the checksum of its queue and body.
+    pub input: Option<u64>,
     /// Whether a cancel waits for its end.
     pub is_shielded: bool,
     /// Whether the program itself has shielded it, or a step around it.
@@ -126,6 +129,7 @@ struct Scope {
     must_end: bool,
     lapses: BTreeMap<u64, String>,
     misses: Misses,
+    shifts: Shifts,
     /// As for its step.
     repeat: Option<Repeat>,
     has_failed_undo: bool,
@@ -238,6 +242,7 @@ impl Replay {
             key,
             seen: scope.seen,
             wait,
+            input: None,
             is_shielded,
             must_end,
             site: None,
@@ -299,6 +304,13 @@ impl Replay {
             || self.records.iter().any(|(key, it)| it.state == "failed" && is_ahead(key))
     }
 
+    /// Notes a call that is about to open. Returns the reason if the records of a loop are shifted.
+    pub fn shift(&mut self, call: &Call) -> Option<String> {
+        let scope = self.scopes.entry(call.key.scope()).or_default();
+        scope.shifts.is_parallel |= scope.open > 0;
+        scope.shifts.check(&self.records, call)
+    }
+
     pub fn open(&mut self, call: Call) {
         let (place, is_wait) = (call.place, call.wait.is_some());
         self.scopes.entry(call.key.scope()).or_default().open += 1;
@@ -327,7 +339,9 @@ impl Replay {
     }
 
     /// Takes the record of a step or a spawn that this run has carried out.
-    pub fn recorded(&mut self, place: u64, record: StepsStep) {
+    pub fn recorded(&mut self, place: u64, mut record: StepsStep) {
+        let first = self.records.get(&Key::of(&record)).and_then(|earlier| earlier.place);
+        record.place = first.or(self.open.get(&place).map(|open| open.call.seen));
         self.add(record);
         self.review(place);
     }
@@ -413,6 +427,8 @@ impl Replay {
             }
             let scope = self.scopes.entry(open.call.key.scope()).or_default();
             scope.seen = scope.seen.max(order);
+            let has_failed = self.records.get(key).is_some_and(|it| it.state == "failed");
+            scope.shifts.note_outcome(&open.call.key, order, has_failed && open.call.key.kind != "child");
             if scope.shield == 0
                 && open.call.key.kind != "child"
                 && self.records.get(key).is_some_and(|it| it.state != "done")

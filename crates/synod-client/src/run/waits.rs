@@ -51,6 +51,7 @@ impl Run {
         let input = Some(
             synod_values::steps::checksum(&serde_json::json!([push.queue, push.body]).to_string()).into(),
         );
+        call.input = input;
         let push = queue::Push {
             step: Some(name.into()),
             occurrence: Some(call.key.occurrence),

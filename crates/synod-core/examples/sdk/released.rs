@@ -49,7 +49,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     (
         "queue",
         "StepsStep",
-        "number order input inside form tries reopened hold_fence title bookkeeping restarts",
+        "number order input inside form tries reopened hold_fence title bookkeeping restarts place",
     ),
     ("queue", "StepsReply", "warnings cancel_grace_ms waiting transcript"),
     ("queue", "TreeTask", "gathers warnings"),

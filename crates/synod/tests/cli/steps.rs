@@ -4,6 +4,7 @@ mod cancels;
 mod keys;
 mod loops;
 mod scripts;
+mod shifts;
 
 use crate::common::block;
 use crate::common::child::{Said, search_path};

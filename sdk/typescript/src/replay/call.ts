@@ -3,6 +3,7 @@
 import { blake3, hex } from "../values/blake3.js";
 import { cut } from "../values/reason.js";
 import type { StepsStep, SuspendWait } from "../verbs/queue.js";
+import type { Shifts } from "./shifts.js";
 
 /** The limits of the node, in bytes. */
 export const NAME_MAX = 200;
@@ -87,6 +88,7 @@ export class Scope {
   readonly unhandled = new Set<number>();
   /** For each batch, the first item that has got the cancel. */
   readonly cancelledItems = new Map<string, { call: Call; site: Error }>();
+  shifts?: Shifts;
   /** By the names and digests of their steps. */
   readonly misses = new Map<string, Miss>();
   /** The failure among them that no step has followed yet. */

@@ -132,9 +132,11 @@ export class Replay {
   }
 
   deliver(call: Call): void {
-    call.scope.seen = Math.max(call.scope.seen, this.ready.get(call)!.order);
-    call.scope.followsStep = this.ready.get(call)!.record.kind === "step";
-    if (this.ready.get(call)!.record.state !== "done" && call.kind !== "child") call.scope.shield ||= SHIELDED_MAX + 1;
+    const { order, record } = this.ready.get(call)!;
+    call.scope.seen = Math.max(call.scope.seen, order);
+    call.scope.shifts?.noteOutcome(call, order, record);
+    call.scope.followsStep = record.kind === "step";
+    if (record.state !== "done" && call.kind !== "child") call.scope.shield ||= SHIELDED_MAX + 1;
     call.stage = "delivered";
     this.ready.delete(call);
     call.scope.calls.delete(call);
@@ -148,6 +150,7 @@ export class Replay {
 
   /** Takes the record of a step or a spawn that this run has carried out. */
   recorded(call: Call, record: Shown): void {
+    record.place = this.records.byId.get(call.id)?.place ?? call.seen;
     this.records.add(record);
     this.running.delete(call);
     if (call.stage === "running") this.review(call);

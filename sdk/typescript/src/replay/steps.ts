@@ -16,6 +16,7 @@ import { checkSubject } from "./questions.js";
 import { OWN, type Shown } from "./records.js";
 import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
 import { type Run, checkText, explained } from "./run.js";
+import { Shifts } from "./shifts.js";
 import { staleAfter } from "./stale.js";
 import { Step, type StepOptions, spaceOf } from "./step.js";
 import { barrier, limited } from "./timeouts.js";
@@ -48,6 +49,8 @@ export async function outcome(run: Run, call: Call, work?: () => Promise<void>):
   run.task.opened?.noteCall(run, call);
   const refusal = call.inside && call.kind !== "step" && !run.current?.call.isOfTool && barrier(run.current);
   if (refusal && !run.current?.branch.isDropped) await refusal;
+  const shift = (call.scope.shifts ??= new Shifts()).check(run.replay.records, call, run.replay.isAdapted);
+  if (shift) return run.fail(new FatalError(shift));
   run.keys.beforeSuspension ??= () => run.keys.endTry() || freeKeys(run);
   freeKeys(run, call);
   let record: Shown;

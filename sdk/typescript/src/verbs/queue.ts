@@ -668,6 +668,8 @@ export interface StepsStep {
   bookkeeping: boolean;
   /** With `all`: the `restarts` for its idempotency key, if they are not those of the claim. */
   restarts?: number;
+  /** With `all`: the `seen` of its first call. */
+  place?: number;
 }
 
 /** With `transcript`: its entries, oldest first. */

@@ -32,7 +32,6 @@ mod redone;
 mod reopen;
 mod rows;
 mod seal;
-mod shifted;
 mod show;
 mod signal;
 mod stall;

@@ -14,6 +14,7 @@ mod loops;
 mod pipes;
 mod program;
 mod scope;
+mod shifts;
 mod skips;
 mod waits;
 
@@ -92,6 +93,8 @@ struct Step<'a> {
     /// The path of the step around it.
     inside: Option<String>,
     scope: Scope,
+    /// Whether the last call of its scope has failed.
+    follows_failure: bool,
 }
 
 /// A number in the environment.
@@ -176,7 +179,18 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let inside = std::env::var("SYNOD_STEP").ok().filter(|_| outer.is_none());
     let own_try = inside.as_ref().and(std::env::var("SYNOD_STEP_TRY").ok());
     let scope = Scope::of(own_try.as_deref());
-    let step = Step { space, task, fence, kind: "child", name, occurrence: 0, inside: inside.clone(), scope };
+    let follows_failure = scope.is_failing();
+    let step = Step {
+        space,
+        task,
+        fence,
+        kind: "child",
+        name,
+        occurrence: 0,
+        inside: inside.clone(),
+        scope,
+        follows_failure,
+    };
     if let Some(held) = matches.number("release") {
         return step.release_key(held).await;
     }
@@ -334,6 +348,7 @@ impl Step<'_> {
         let input =
             steps::checksum(&serde_json::json!([matches.text("spawn"), matches.word("body")]).to_string())
                 .into();
+        self.check_shift(recorded.as_ref(), input).await?;
         self.check_input(recorded.as_ref(), input).await?;
         if recorded.as_ref().is_none_or(|it| it.reopened) {
             self.check_keys().await?;

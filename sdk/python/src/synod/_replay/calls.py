@@ -74,6 +74,7 @@ async def _outcome(run: Run, call: Call) -> Fields:
     if call.node and not run.records.owner(call.key) and CANCEL not in run.records.by_key:
         run.records.has_nodes = True
         run.store(owner_key(call.key), call.node)
+    _check_shift(run, call)
     free_keys(run, call)
     try:
         record = await run.outcome(call)
@@ -99,6 +100,15 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
         run.check()
     return record
+
+
+def _check_shift(run: Run, call: Call) -> None:
+    has_order = not run.has_branches or (run.is_ordered and not run.replay.is_adapted)
+    with run.changed:
+        reason = call.scope.shifts.check(run.records, call, has_order=has_order)
+    if reason:
+        run.abort(StepError(reason))
+        run.check()
 
 
 async def _check_around(run: Run, call: Call, scope: Scope) -> None:

@@ -173,6 +173,7 @@ class Replay:
         number, record = self.ready.pop(call)
         call.stage, call.scope.seen = Stage.DELIVERED, max(call.scope.seen, number)
         del call.scope.calls[call]
+        call.scope.shifts.note_outcome(call.key, number, record)
         call.scope.follows_step = record["kind"] == "step"
         if record["state"] != "done" and call.key.kind != "child":
             call.scope.raise_shield()
@@ -185,6 +186,7 @@ class Replay:
 
     def recorded(self, call: Call, record: Fields) -> None:
         """Take the record of a step or a spawn that this run has carried out."""
+        record["place"] = self.records.by_key.get(call.key, {}).get("place", call.seen)
         self.records.add(call.key, record)
         self.running.discard(call)
         if call.stage is Stage.RUNNING:

@@ -21,6 +21,7 @@ from uuid import UUID
 from .._errors import FailedError, FatalError
 from .._values.tagged import attributes
 from .._values.types import sendable
+from .shifts import Shifts
 
 if TYPE_CHECKING:
     from .._worker.task import Held
@@ -148,6 +149,7 @@ class Scope:
     """Whether a compensation in it has ended well."""
     final_failure: int = 0
     """The number of the newest failure of one of its steps with `retries`."""
+    shifts: Shifts = field(default_factory=Shifts)
     misses: dict[str, list[Miss]] = field(default_factory=dict)
     """By the names of their steps, the oldest first."""
     newest_miss: Miss | None = None

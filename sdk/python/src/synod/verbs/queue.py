@@ -958,6 +958,9 @@ class StepsStep(Record):
     restarts: int | None = None
     """With `all`: the `restarts` for its idempotency key, if they are not those of the claim."""
 
+    place: int | None = None
+    """With `all`: the `seen` of its first call."""
+
 
 class StepsTranscript(Record):
     """With `transcript`: its entries, oldest first."""

@@ -228,6 +228,7 @@ StepsStep {
     title: Option<String> = "With `all`: its name without hashes and ids, if that differs.",
     bookkeeping: bool = "With `all`: an SDK keeps it for its own use.",
     restarts: Option<u64> = "With `all`: the `restarts` for its idempotency key, if they are not those of the claim.",
+    place: Option<u64> = "With `all`: the `seen` of its first call.",
 } }
 
 record! { "The reply to `queue.steps`."

@@ -75,9 +75,6 @@ impl Queues {
                 address(row)
             )));
         }
-        if let Some(text) = failed.keys().find_map(|number| self.shift_warning(task, *number)) {
-            return Err(conflict(text));
-        }
         let redone = if retry.again.is_empty() { Vec::new() } else { self.reopen_redone(task) };
         redone.iter().for_each(|(number, _)| drop(results.remove(number)));
         let is_replaced = |row: &&StepRow| row.child().is_some() && retry.children != Some(Children::Replace);
@@ -116,14 +113,6 @@ impl Queues {
                 "`{}` of task {task} has succeeded, and is an item of a batch; it would have its effect twice, so leave it out of `--again`",
                 address(row)
             )));
-        }
-        if let Course { escaped, .. } = self.course(task)
-            && reopened.is_empty()
-            && let Some((number, _)) =
-                rows().find(|(_, row)| row.order.is_some_and(|it| escaped.contains(&it)))
-            && let Some(text) = self.shift_warning(task, number)
-        {
-            return Err(conflict(text));
         }
         if reopened.is_empty() && !self.is_out_of_order(task) {
             sums.iter().try_for_each(|row| self.check_corrected(task, row, retry.keep))?;

@@ -33,8 +33,6 @@ pub(super) struct Failure {
     needs_operator: bool,
     /// Whether what follows it is taken for a compensation, also without `strict`.
     is_of_saga: bool,
-    /// Whether its repeat would [shift](super::shifted) the records of a loop. It is never reopened.
-    shifts: bool,
 }
 
 /// Which failures may be reopened.
@@ -125,10 +123,8 @@ impl Queues {
             acted.get(row.audience()).map(|seen| if row.kind == StepKind::Child { newest } else { *seen })
         };
         let has_grace = self.has_grace(task);
-        let shifting = if rules.asks_before_retries() { self.shifting(task) } else { BTreeMap::new() };
         let failure = |(number, row): (u32, &StepRow)| Failure {
             number,
-            shifts: shifting.contains_key(&number),
             order: row.order,
             causes: row.details.as_ref().map(|details| details.causes.clone()).unwrap_or_default(),
             is_followed: row.order.zip(seen_by(row)).is_some_and(|(order, seen)| order <= seen),
@@ -159,7 +155,7 @@ impl Queues {
 
     pub(super) fn reopenable(&self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<Failure> {
         let mut failures = self.failures(task, how.inside, how.is_strict, rules);
-        failures.retain(|failure| !failure.shifts && (how.by_operator || !failure.needs_operator));
+        failures.retain(|failure| how.by_operator || !failure.needs_operator);
         for failure in &mut failures {
             failure.is_followed &= !failure.order.is_some_and(|order| how.discarded.contains(&order));
         }
@@ -231,16 +227,8 @@ impl Queues {
     ));
     }
 
-    /// Warns of the first of these failures that would shift records. True if there is one.
-    fn note_shift<'f>(&mut self, task: Serial, mut failures: impl Iterator<Item = &'f Failure>) -> bool {
-        let warning = failures.find(|it| it.shifts).and_then(|it| self.shift_warning(task, it.number));
-        warning.inspect(|warning| self.warn(task, warning)).is_some()
-    }
-
     fn reopen_all(&mut self, task: Serial, failures: &[Failure]) {
-        self.note_shift(task, failures.iter());
-        let failures = || failures.iter().filter(|failure| !failure.shifts);
-        if let Some(failure) = failures().find(|failure| failure.is_followed) {
+        if let Some(failure) = failures.iter().find(|failure| failure.is_followed) {
             let (name, followers) = self.followers(task, failure.number);
             let advice = if failure.is_of_saga {
                 ""
@@ -249,7 +237,7 @@ impl Queues {
             };
             self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its failure{advice}"));
         }
-        for failure in failures() {
+        for failure in failures {
             if let Some(row) = self.tables.steps.edit(&(task, failure.number)) {
                 let details = row.details.get_or_insert_default();
                 details.again = true;
@@ -301,9 +289,6 @@ impl Queues {
             course.has_given_up = false;
         });
         let escaped = with_causes(&failures, fail.causes.iter().copied());
-        if self.note_shift(task, failures.iter().filter(|it| it.is_in(&escaped))) && !fail.strict {
-            return Sequel::Fatal;
-        }
         if let Some(stays) = failures.iter().find(|it| fail.strict && it.is_followed && it.is_in(&escaped)) {
             self.note_given_up(task, stays, rules);
             let (name, followers) = self.followers(task, stays.number);
@@ -331,10 +316,7 @@ impl Queues {
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
             self.note_needs_force(task, stays);
         }
-        if is_own && before.is_stuck && !fail.strict {
-            self.note_shift(task, failures.iter());
-        }
-        failures.retain(|failure| !failure.needs_force() && !failure.shifts);
+        failures.retain(|failure| !failure.needs_force());
         failures.retain(|failure| before.is_retried || !(failure.needs_operator || fail.fatal));
         if !is_own || !before.is_stuck || fail.strict || failures.is_empty() {
             return Sequel::Usual;

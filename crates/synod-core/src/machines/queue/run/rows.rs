@@ -146,6 +146,8 @@ record! {
         is_in_doubt: bool,
         /// Whether its child was retried after it had given this result.
         is_redone: bool,
+        /// If it was repeated: the `seen` of its first call. With it, a replay tells which round of a loop it belongs to.
+        place: Option<u32>,
     }
     /// The step that spawned a task.
     #[derive(Copy)]
@@ -212,6 +214,11 @@ record! {
 }
 
 impl StepRow {
+    /// The `seen` of its first call.
+    pub fn place(&self) -> Option<u32> {
+        self.details.as_ref().and_then(|it| it.place).or(self.seen)
+    }
+
     /// A step that has not ended.
     pub fn open(kind: StepKind, name: &str, occurrence: Option<u32>, began: Millis) -> StepRow {
         let (name, occurrence) = (name.into(), occurrence.unwrap_or(1));

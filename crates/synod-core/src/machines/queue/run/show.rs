@@ -51,6 +51,7 @@ fn shown(number: u32, row: &StepRow, list: &ListSteps<'_>) -> StepShown {
         title: title(row).filter(|_| list.all),
         bookkeeping: list.all && row.kind == StepKind::Step && titles::is_bookkeeping(&row.name),
         restarts: details.restarts.filter(|_| list.all),
+        place: row.place().filter(|_| list.all),
     }
 }
 

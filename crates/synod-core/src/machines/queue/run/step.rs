@@ -59,9 +59,12 @@ impl Queues {
         let (tries, restarts) = earlier.map_or((None, None), |it| (it.tries, it.restarts));
         // A cancel that ends the pause before the next try says nothing about the last one.
         let stays_in_doubt = earlier.is_some_and(|it| it.is_in_doubt) && self.cancel_step(task).is_some();
+        let repeated = failed.filter(|_| cx.settings.rules().asks_before_retries());
+        let place = |number| Some(self.tables.steps.get(&(task, number))?.place().unwrap_or(number - 1));
+        let place = repeated.and_then(place).filter(|it| Some(*it) != step.seen);
         failed.into_iter().for_each(|number| self.delete_step(task, number));
         let mut details =
-            Details { usage, digest: step.digest.map(Into::into), form, tries, ..Details::default() };
+            Details { usage, digest: step.digest.map(Into::into), form, tries, place, ..Details::default() };
         if step.failed {
             details.tries = Some(tries.unwrap_or(0).saturating_add(1));
             (details.causes, details.is_last) = (step.causes.clone(), step.last);

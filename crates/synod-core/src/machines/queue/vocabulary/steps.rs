@@ -250,6 +250,8 @@ record! {
         bookkeeping: bool,
         /// With `all`: the `restarts` for its idempotency key, if they are not those of the claim.
         restarts: Option<u32>,
+        /// With `all`: the `seen` of its first call.
+        place: Option<u32>,
     }
     /// A page of steps, in the order in which they were recorded.
     #[derive(Default)]

@@ -56,6 +56,7 @@ impl Step<'_> {
         let restarts =
             recorded.as_ref().and_then(|it| it.restarts).or(variable("SYNOD_RESTARTS")).unwrap_or(0);
         let kind = if matches.number("retries").is_some() { Kind::Final } else { Kind::Step };
+        self.check_shift(recorded.as_ref(), input).await?;
         self.check_loop(&matches.words("cmd"), input, recorded.is_none()).await?;
         if let Some(recorded) = recorded.filter(|it| !it.reopened) {
             self.check_input(Some(&recorded), input).await?;

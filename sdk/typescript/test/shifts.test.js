@@ -1,0 +1,87 @@
+// Random loops with the same names in each round, whose errors are thrown at the end.
+// No call may run twice, and a task that is done has given each item its own results.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ended } from "./support/steps.js";
+import { spaces, working } from "./support/workers.js";
+
+const connect = spaces();
+const SEEDS = process.env.SYNOD_LONG ? 2_000 : 100;
+
+function loopOf(/** @type {number} */ seed) {
+  let state = seed * 7919 + 1;
+  const below = (/** @type {number} */ count) => (state = (state * 48271) % 2147483647) % count;
+  const opener = [["check"], ["load", "check"], ["check #"]][below(3)] ?? [];
+  const closer = [[], [], ["slip"], ["slip #"]][below(4)] ?? [];
+  const share = 1 + below(3);
+  const rounds = Array.from({ length: 2 + below(6) }, (_, item) =>
+    [...opener, ...Array.from({ length: below(3) < share ? 1 + below(2) : 0 }, () => "pay"), ...closer].map((name, place) => ({
+      name: name.replace("#", `${item}`),
+      what: `${name}/${item}/${place}`,
+    })),
+  );
+  const skips = below(10) < 7;
+  const places = rounds.flatMap((calls) => (skips ? calls : calls.slice(-1)));
+  const faults = Array.from({ length: 1 + below(4) }, () => places[below(places.length)]?.what);
+  const [hasPauses, notifies, isNested] = [below(3) === 0, below(3) === 0, below(3) === 0];
+  return { rounds, skips, faults, hasPauses, notifies, isNested, effects: /** @type {string[]} */ ([]), got: new Map() };
+}
+
+test("no item of a loop gets the records of another one", async (context) => {
+  const { synod } = connect();
+  let loop = loopOf(0);
+  const call = (/** @type {string} */ what) => {
+    if (loop.faults.includes(what)) throw new Error(`${loop.faults.splice(loop.faults.indexOf(what), 1)[0]} is busy`);
+    return (loop.effects.push(what), what);
+  };
+  working(context, synod, async (task) => {
+    const run = async () => {
+      const errors = [];
+      for (const calls of loop.rounds)
+        try {
+          for (const { name, what } of calls) {
+            loop.got.set(what, await task.step(name, () => call(what)));
+            if (loop.hasPauses) await task.sleep("pause", 0);
+          }
+        } catch (error) {
+          errors.push(error);
+          if (loop.notifies) await task.step("notify", () => 0);
+        }
+      if (errors.length) throw new AggregateError(errors);
+    };
+    await (loop.isNested ? task.step("all", run, { retries: 5, backoffMs: 0 }) : run());
+  });
+  let dead = 0;
+  // With the last two, an item fails again after a later one has succeeded.
+  for (const seed of [...Array(SEEDS).keys(), 494, 842]) {
+    loop = loopOf(seed);
+    const { state, history } = await ended(synod, (await synod.queue.push("work", seed, { backoffMs: 0, attemptsMax: 6 })).task);
+    const reason = history?.at(-1)?.reason;
+    const calls = loop.rounds.flat().map(({ what }) => what);
+    assert.equal(new Set(loop.effects).size, loop.effects.length, `seed ${seed}`);
+    if (state === "done") assert.deepEqual([loop.got, loop.effects.length], [new Map(calls.map((one) => [one, one])), calls.length], `seed ${seed}`);
+    else assert.ok(++dead && loop.skips && reason?.includes("each other's records"), `seed ${seed}: ${reason}`);
+  }
+  assert.ok(dead > SEEDS / 10 && dead < SEEDS * 0.9);
+});
+
+test("children with one name are not spawned for other items", async (context) => {
+  const { synod } = connect();
+  const spawned = new Set();
+  let fails = true;
+  working(context, synod, async (task) => {
+    if (task.body !== "all") return void spawned.add(task.id);
+    const errors = [];
+    for (const item of [0, 1])
+      try {
+        await task.step("check", () => (fails && !(fails = false) ? Promise.reject(new Error("busy")) : 0));
+        await task.gather([await task.spawn("work", item)]);
+      } catch (error) {
+        errors.push(error);
+      }
+    if (errors.length) throw errors[0];
+  });
+  const { history } = await ended(synod, (await synod.queue.push("work", "all", { backoffMs: 0 })).task);
+  assert.deepEqual([history?.at(-1)?.reason?.includes("each other's records"), spawned.size], [true, 1]);
+});
