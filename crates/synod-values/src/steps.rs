@@ -6,6 +6,8 @@ pub const REOPENED: &str = "is tried again, although";
 pub const REPLACED: &str = "a retry above it has put a new task in its place";
 /// Words of `why` about a child whose parent may have made up for it.
 pub const PASSED: &str = "has gone on after its failure";
+/// Words of the reason for which a worker has stopped a loop.
+pub const SHIFTED: &str = "would get each other's records";
 /// Words of a worker's warning about a step that may have had its effect.
 pub const LOST_ANSWER: &str = "may have lost only its answer";
 
@@ -46,7 +48,7 @@ pub fn series(name: &str) -> String {
 /// Why a loop does not go on: after the repeat of a step, the calls with this name are not those that were recorded.
 pub fn shifted(name: &str, repeated: &str, occurrence: u64) -> String {
     format!(
-        "the calls of `{name:.60}` would get each other's records, because the loop has taken another way after `{repeated:.60}#{occurrence}`; complete that item and the other failed ones in a new task, and put the item into the names of these steps"
+        "after the repeat of `{repeated:.60}#{occurrence}`, the calls of `{name:.60}` {SHIFTED}; `synod queue steps` shows what has succeeded by now, so do only the rest in a new task; in the code, put each item into a step with a name of its own"
     )
 }
 

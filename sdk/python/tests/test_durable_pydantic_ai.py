@@ -481,3 +481,38 @@ def test_a_model_retry_does_not_let_a_strict_model_pay_again(client: Client, sai
     with working(client, handler(agent), strict=True):
         task = client.queue.push("work", backoff_ms=0).task
         assert (client.queue.await_(task, wait_ms=60_000).state, len(keys)) == end
+
+
+def test_the_run_for_a_repeated_item_does_not_make_another_one_pay_twice(client: Client) -> None:
+    faults, paid = {"a"}, list[str]()
+
+    def respond(messages: list[Any], _: Any) -> ModelResponse:
+        order = ToolCallPart("pay", {"customer": messages[0].parts[0].content})
+        return ModelResponse([TextPart("paid") if returned(messages) else order], usage=USAGE)
+
+    def pay(customer: str) -> str:
+        paid.append(customer)
+        return "ok"
+
+    def read(customer: str) -> None:
+        if customer in faults:
+            faults.remove(customer)
+            raise OSError("busy")
+
+    agent = Agent(FunctionModel(respond), name="clerk", tools=[pay], capabilities=[Durability()])
+
+    async def handle(task: AsyncTask) -> None:
+        errors = list[OSError]()
+        for customer in "abc":
+            try:
+                await task.step(f"read {customer}", read, customer)
+                await agent.run(customer)
+            except OSError as error:
+                errors.append(error)
+        for error in errors:
+            raise error
+
+    task = client.queue.push("work", backoff_ms=0).task
+    with working(client, handle):
+        shown = next(stops(client, task))
+    assert ("each other's records" in shown.history[-1].reason, paid) == (True, ["b", "c"])

@@ -85,6 +85,19 @@ def test_the_order_and_the_invoice_of_the_page(client: Client, page: Any, world:
     assert world == ["charge", "debit", *["remind"] * 3]
 
 
+def test_the_batch_of_the_page_debits_each_customer_once(client: Client, page: Any) -> None:
+    faults, debited = ["a", "c", "a"], list[str]()
+
+    def screen(customer: str) -> None:
+        if customer in faults:
+            faults.remove(customer)
+            raise OSError("busy")
+
+    page.update(screen=screen, debit=debited.append)
+    with working(client, page["bill"].handler):
+        assert (ended(client, push(client, list("abcd"))).state, debited) == ("done", list("bdca"))
+
+
 def test_the_saga_of_the_page_refunds_once(client: Client, page: Any, world: World) -> None:
     with working(client, page["ship"].handler, strict=True, cancel_grace=60):
         task = push(client, "send")

@@ -7,14 +7,16 @@ One whose failures have skipped nothing must be done.
 import asyncio
 import os
 import random
+import threading
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
 from test_steps import Form, ended
 from workers import both, working
 
-from synod import Client
+from synod import Client, Task
 
 SEEDS = 2_000 if os.environ.get("SYNOD_LONG") else 100
 HARD = [1_000]
@@ -43,11 +45,12 @@ class Loop:
         if self.faults[what]:
             self.faults[what] -= 1
             raise OSError("busy")
+        assert self.task.step_key
         self.effects[what] += 1
         return what
 
     async def run(self, task: Any, wait: Any) -> None:
-        errors = list[OSError]()
+        errors, self.task = list[OSError](), task
         for calls in self.rounds:
             try:
                 for name, what in calls:
@@ -114,3 +117,123 @@ def test_branches_that_come_in_another_order_are_not_stopped(client: Client, see
     with working(client, handle):
         assert ended(client, client.queue.push("work", backoff_ms=0).task).state == "done"
     assert len(calls) == len(set(calls)) == 17
+
+
+@both
+@pytest.mark.parametrize("between", ["random", "signal", "list"])
+def test_no_payment_is_made_with_what_another_item_has_got(client: Client, form: Form, between: str) -> None:
+    faults, paid = {0}, list[int]()
+
+    def read(item: int) -> int:
+        if item in faults:
+            faults.remove(item)
+            raise OSError("busy")
+        return item
+
+    async def handle(task: Any, wait: Any) -> None:
+        errors, due = list[OSError](), list[int]()
+        for item in range(3):
+            try:
+                due.append(await wait(task.step(f"read {item}", read, item)))
+            except OSError as error:
+                errors.append(error)
+                continue
+            if between != "list":
+                await wait(task.random() if between == "random" else task.receive("approved"))
+                await wait(task.step(f"pay {item}", paid.append, due.pop()))
+        for item in due:
+            await wait(task.step("pay", lambda item=item: task.step_key and paid.append(item)))
+        for error in errors:
+            raise error
+
+    task = client.queue.push("work", backoff_ms=0).task
+    for _ in range(2):
+        client.queue.signal(task, "approved")
+    with working(client, form(handle)):
+        assert (SAID in ended(client, task).history[-1].reason, paid) == (True, [1, 2])
+
+
+@both
+def test_pages_that_raise_their_errors_go_on(client: Client, form: Form) -> None:
+    faults, paid = {1}, list[int]()
+
+    def pay(task: Any, item: int) -> None:
+        if task.step_key and item in faults:
+            faults.remove(item)
+            raise OSError("busy")
+        paid.append(item)
+
+    async def handle(task: Any, wait: Any) -> None:
+        for page in range(3):
+            errors = list[OSError]()
+            for item in await wait(task.step("page", list, range(3 * page, 3 * page + 3))):
+                try:
+                    await wait(task.step("pay", lambda item=item: pay(task, item)))
+                except OSError as error:
+                    errors.append(error)
+            for error in errors:
+                raise error
+
+    with working(client, form(handle)):
+        assert ended(client, client.queue.push("work", backoff_ms=0).task).state == "done"
+    assert sorted(paid) == list(range(9))
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_the_running_steps_of_threads_keep_their_keys(client: Client, strict: bool) -> None:
+    keys: dict[str, set[str]] = {name: set() for name in "abc"}
+
+    class Killed(BaseException):
+        """Ends a step without a record."""
+
+    def handle(task: Task) -> None:
+        order = "abc" if task.attempt == 1 else "cba"
+        has_begun = {name: threading.Event() for name in order}
+
+        def pay(name: str) -> None:
+            keys[name].add(task.step_key)
+            has_begun[name].set()
+            if task.attempt == 1 and has_begun["c"].wait(20):
+                raise Killed
+
+        def bill(place: int) -> None:
+            assert not place or has_begun[order[place - 1]].wait(20)
+            task.step("pay", pay, order[place])
+
+        with ThreadPoolExecutor(3) as pool:
+            if any([one.exception() for one in [pool.submit(bill, place) for place in range(3)]]):  # noqa: C419
+                raise OSError("killed")
+
+    with working(client, handle, strict=strict):
+        shown = ended(client, client.queue.push("work", backoff_ms=0).task)
+    assert (shown.state, shown.attempts, [len(own) for own in keys.values()]) == ("done", 2, [1, 1, 1])
+
+
+def test_the_branches_of_a_pool_do_not_get_each_others_payments(client: Client) -> None:
+    faults, paid, has_paid = {"read 0", "pay 2"}, list[str](), threading.Event()
+
+    def call(what: str) -> None:
+        # Item 2 begins before item 1 has been read, and is paid first.
+        assert what != "read 1" or has_paid.wait(20)
+        if what == "pay 2":
+            has_paid.set()
+        if what in faults:
+            faults.remove(what)
+            raise OSError("busy")
+        paid.extend([what] * what.startswith("pay"))
+
+    async def handle(task: Any) -> None:
+        places = asyncio.Semaphore(2)
+
+        async def bill(item: int) -> None:
+            async with places:
+                for name in "read", "pay":
+                    await task.step(name, lambda name=name: call(f"{name} {item}"))
+
+        errors = await asyncio.gather(*map(bill, range(3)), return_exceptions=True)
+        if any(errors):
+            raise ExceptionGroup("items have failed", list(filter(None, errors)))  # noqa: F821
+
+    with working(client, handle):
+        shown = ended(client, client.queue.push("work", backoff_ms=0).task)
+    assert (SAID in shown.history[-1].reason, paid) == (True, ["pay 1"])

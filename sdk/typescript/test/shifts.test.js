@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ended } from "./support/steps.js";
+import { ended, latch } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
 const connect = spaces();
@@ -84,4 +84,55 @@ test("children with one name are not spawned for other items", async (context) =
   });
   const { history } = await ended(synod, (await synod.queue.push("work", "all", { backoffMs: 0 })).task);
   assert.deepEqual([history?.at(-1)?.reason?.includes("each other's records"), spawned.size], [true, 1]);
+});
+
+for (const between of ["random", "signal", "list"])
+  test(`no payment is made with what another item has got: ${between}`, async (context) => {
+    const { synod } = connect();
+    const [faults, paid] = [new Set([0]), /** @type {number[]} */ ([])];
+    const { task: id } = await synod.queue.push("work", null, { backoffMs: 0 });
+    await Promise.all([1, 2].map(() => synod.queue.signal(id, "approved")));
+    working(context, synod, async (task) => {
+      const [errors, due] = [/** @type {unknown[]} */ ([]), /** @type {number[]} */ ([])];
+      for (const item of [0, 1, 2])
+        try {
+          await task.step(`read ${item}`, () => (faults.delete(item) ? Promise.reject(new Error("busy")) : 0));
+          if (between === "list") due.push(item);
+          else await (between === "random" ? task.random() : task.receive("approved")).then(() => task.step(`pay ${item}`, () => paid.push(item)));
+        } catch (error) {
+          errors.push(error);
+        }
+      for (const item of due) await task.step("pay", ({ key }) => key && paid.push(item));
+      if (errors.length) throw new AggregateError(errors);
+    });
+    const { history } = await ended(synod, id);
+    assert.deepEqual([history?.at(-1)?.reason?.includes("each other's records"), paid], [true, [1, 2]]);
+  });
+
+test("the branches of a pool do not get each other's payments", async (context) => {
+  const { synod } = connect();
+  const [faults, paid] = [new Set(["read 0", "pay 2"]), /** @type {string[]} */ ([])];
+  const hasPaid = latch();
+  const call = async (/** @type {string} */ what) => {
+    // Item 2 begins before item 1 has been read, and is paid first.
+    if (what === "read 1") await hasPaid.opened;
+    if (what === "pay 2") hasPaid.open();
+    if (faults.delete(what)) throw new Error("busy");
+    if (what.startsWith("pay")) paid.push(what);
+  };
+  working(context, synod, async (task) => {
+    const [items, errors] = [[0, 1, 2], /** @type {unknown[]} */ ([])];
+    const branch = async () => {
+      for (let item = items.shift(); item !== undefined; item = items.shift())
+        try {
+          for (const name of ["read", "pay"]) await task.step(name, call.bind(null, `${name} ${item}`));
+        } catch (error) {
+          errors.push(error);
+        }
+    };
+    await Promise.all([branch(), branch()]);
+    if (errors.length) throw new AggregateError(errors);
+  });
+  const { history } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+  assert.deepEqual([history?.at(-1)?.reason?.includes("each other's records"), paid], [true, ["pay 1"]]);
 });

@@ -6,7 +6,7 @@
 //! ```
 
 use super::loops::{Miss, Misses, Repeat, Site};
-use super::shifts::Shifts;
+use super::shifts::{Shift, Shifts};
 use crate::verbs::queue::full::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
@@ -163,6 +163,8 @@ pub struct Replay {
     /// The places of the calls without an outcome.
     pending: BTreeSet<u64>,
     places: u64,
+    /// The beginnings of the paths of the steps that must not read their keys, with the reasons.
+    shifted: Vec<(String, String)>,
 }
 
 impl Replay {
@@ -307,8 +309,17 @@ impl Replay {
     /// Notes a call that is about to open. Returns the reason if the records of a loop are shifted.
     pub fn shift(&mut self, call: &Call) -> Option<String> {
         let scope = self.scopes.entry(call.key.scope()).or_default();
-        scope.shifts.is_parallel |= scope.open > 0;
-        scope.shifts.check(&self.records, call)
+        match scope.shifts.check(&self.records, call, scope.open == 0)? {
+            Shift::Now(reason) => return Some(reason),
+            Shift::AtKey(reason) => self.shifted.push((call.key.path() + "/", reason)),
+        }
+        None
+    }
+
+    /// The same for a step that reads its key.
+    pub fn shift_at_key(&self, key: &Key) -> Option<String> {
+        let path = key.path() + "/";
+        self.shifted.iter().find(|(around, _)| path.starts_with(around)).map(|it| it.1.clone())
     }
 
     pub fn open(&mut self, call: Call) {
@@ -428,7 +439,7 @@ impl Replay {
             let scope = self.scopes.entry(open.call.key.scope()).or_default();
             scope.seen = scope.seen.max(order);
             let has_failed = self.records.get(key).is_some_and(|it| it.state == "failed");
-            scope.shifts.note_outcome(&open.call.key, order, has_failed && open.call.key.kind != "child");
+            scope.shifts.note_outcome(&open.call.key, order, has_failed);
             if scope.shield == 0
                 && open.call.key.kind != "child"
                 && self.records.get(key).is_some_and(|it| it.state != "done")

@@ -6,21 +6,35 @@
 //! ```
 //!
 //! The second item would get the payment of the third, and the third would be paid again.
-//! The sign is a call whose record has followed a call that this run has yet to make.
-//! A call that it never makes says nothing: that was the handler of the failure.
+//! A call *jumps* if its record has followed a call that this run has not made, as `pay#2` has followed `check#3`.
+//! That alone says nothing, because the other call may be the handler of the failure. These are the signs:
+//!
+//! - The run makes the other call later, or makes calls with its name outside of handlers.
+//! - The call after a jump is new, although the record had another one after it.
+//! - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
+//! - A call has the input of a record that another call has got.
+//! - After the last record of its name, a further step reads its key, as `pay#3` does.
 
 use super::machine::{Call, Key};
 use crate::verbs::queue::full::StepsStep;
 use std::collections::{HashMap, HashSet};
 use synod_values::steps;
 
+type Records = HashMap<Key, StepsStep>;
+
 /// A call has got a record out of turn.
 #[derive(Debug)]
 struct Jump {
     /// The call that its record has followed.
     over: Key,
-    /// The repeated step.
-    after: Key,
+    reason: String,
+}
+
+/// Why a run must not go on.
+pub enum Shift {
+    Now(String),
+    /// Only if the step reads its key.
+    AtKey(String),
 }
 
 /// What one scope knows about the order of its calls.
@@ -29,28 +43,43 @@ pub struct Shifts {
     made: HashSet<Key>,
     /// The names that it has called, except for those that only handle failures.
     usual: HashSet<String>,
-    /// Its newest outcome. With branches it is the last one, because they reach their calls in any order.
+    repeats: HashSet<Key>,
+    /// Its newest outcome. With branches only repeats count, because the others come in any order.
     newest: Option<(u64, Key)>,
+    /// Whether its last outcome is older than that.
+    is_behind: bool,
     has_failed: bool,
-    pub is_parallel: bool,
-    /// For the number of each outcome: its call, and the number of the outcome before that call.
+    is_parallel: bool,
+    /// That of its last outcome.
+    last_name: String,
+    /// That of a call since then.
+    forked: Option<String>,
+    /// The names with which branches begin.
+    openers: HashSet<String>,
+    /// For the number of each outcome: its call, and the place of that call.
     by_number: HashMap<u64, (Key, u64)>,
+    places: HashSet<u64>,
     jumps: HashMap<String, Jump>,
-    /// For the name and input of each record that a call with another input has got: the repeated step.
-    mistaken: HashMap<(String, Option<u64>), Key>,
+    last_jump: Option<String>,
+    /// The names of the older records that calls have got after a repeat; also with an input that was not theirs.
+    older: HashMap<(String, Option<u64>), String>,
 }
 
 fn number(record: &StepsStep) -> u64 {
     record.number.or(record.order).unwrap_or(0)
 }
 
-fn before(record: &StepsStep) -> u64 {
+fn place(record: &StepsStep) -> u64 {
     record.place.unwrap_or(u64::MAX).min(number(record).saturating_sub(1))
 }
 
 /// Whether any record of this name serves as well as another.
 fn is_idle(key: &Key) -> bool {
-    key.kind == "sleep" || key.name.starts_with('(')
+    key.kind == "sleep" || key.name.starts_with('(') && key.name != "(random)"
+}
+
+fn is_repeated(records: &Records, key: &Key) -> bool {
+    records.contains_key(&Key { occurrence: 2, ..key.clone() })
 }
 
 impl Shifts {
@@ -58,59 +87,93 @@ impl Shifts {
         if is_idle(key) {
             return;
         }
-        self.has_failed = has_failed;
-        if self.is_parallel || self.newest.as_ref().is_none_or(|(newest, _)| order > *newest) {
+        (self.last_name, self.forked) = (key.name.clone(), None);
+        self.has_failed = has_failed && key.kind != "child";
+        self.is_behind = self.newest.as_ref().is_some_and(|(newest, _)| order < *newest);
+        if !self.is_behind && (self.repeats.contains(key) || !self.is_parallel) {
             self.newest = Some((order, key.clone()));
         }
     }
 
-    /// Notes a call. Returns the reason if the run must not go on.
+    /// Notes a call. `is_alone`: no other call of the scope is open.
     pub fn check(
         &mut self,
-        records: &HashMap<Key, StepsStep>,
+        records: &Records,
         Call { key, input, .. }: &Call,
-    ) -> Option<String> {
+        is_alone: bool,
+    ) -> Option<Shift> {
         if is_idle(key) {
             return None;
         }
-        let is_repeated = records.contains_key(&Key { occurrence: 2, ..key.clone() });
+        let (record, name) = (records.get(key), &key.name);
         self.made.insert(key.clone());
-        if !self.has_failed || !is_repeated {
-            self.usual.insert(key.name.clone());
+        self.is_parallel |= !is_alone;
+        self.repeats.extend(record.filter(|it| it.reopened || it.tries.is_some()).map(|_| key.clone()));
+        if !self.has_failed || !is_repeated(records, key) {
+            self.usual.insert(name.clone());
         }
-        let reason = |after: &Key| steps::shifted(&key.name, &after.name, after.occurrence);
-        if let Some(Jump { over, after }) = self.jumps.get(&key.name)
-            && self.made.contains(over)
-            && self.usual.contains(&over.name)
+        if let Some(other) = self.forked.replace(name.clone()) {
+            self.openers.extend([other, name.clone()]);
+        }
+        if let Some(repeat) = self.repeats.iter().next().cloned()
+            && record.is_some_and(|record| self.is_swapped(records, key, record))
         {
-            return Some(reason(after));
+            return Some(Shift::Now(steps::shifted(name, &repeat.name, repeat.occurrence)));
         }
-        let is_other = input.is_some() && records.get(key).and_then(|it| it.input) != *input;
-        if let Some(after) = is_other.then(|| self.mistaken.get(&(key.name.clone(), *input))).flatten() {
-            return Some(reason(after));
+        let is_other = input.is_some() && record.and_then(|it| it.input) != *input;
+        let older = |input| self.older.get(&(name.clone(), input)).cloned();
+        let is_made = |it: &&Jump| self.made.contains(&it.over) && self.usual.contains(&it.over.name);
+        let reason = self.last_jump.take().filter(|_| record.is_none() && is_alone);
+        let reason = reason.or_else(|| older(*input).filter(|_| is_other));
+        if let Some(reason) = reason.or_else(|| Some(self.jumps.get(name).filter(is_made)?.reason.clone())) {
+            return Some(Shift::Now(reason));
         }
-        let record = records.get(key)?;
-        let (_, after) = self.newest.clone().filter(|(newest, _)| number(record) < *newest)?;
-        if is_other {
-            self.mistaken.insert((key.name.clone(), record.input), after.clone());
+        let Some(record) = record else { return older(None).filter(|_| self.is_behind).map(Shift::AtKey) };
+        let (_, after) = self.newest.as_ref().filter(|(newest, _)| number(record) < *newest)?;
+        let reason = steps::shifted(name, &after.name, after.occurrence);
+        for input in [None, record.input.filter(|_| is_other)] {
+            self.older.entry((name.clone(), input)).or_insert_with(|| reason.clone());
         }
+        if self.is_parallel && self.is_behind { None } else { self.take_older(records, key, record, reason) }
+    }
+
+    /// Whether a branch of a pool would get the record of another one.
+    fn is_swapped(&mut self, records: &Records, key: &Key, record: &StepsStep) -> bool {
+        let is_open = self.is_parallel && !self.openers.contains(&key.name) && key.name != self.last_name;
+        let over = (is_open && is_repeated(records, key)).then(|| self.followed(records, record)).flatten();
+        over.is_some_and(|over| over.name == self.last_name && !self.made.contains(&over))
+    }
+
+    /// Looks at a call whose record is older than an outcome that the scope has got.
+    fn take_older(
+        &mut self,
+        records: &Records,
+        key: &Key,
+        record: &StepsStep,
+        reason: String,
+    ) -> Option<Shift> {
         let over =
             self.followed(records, record).filter(|it| !self.made.contains(it) && it.name != key.name)?;
-        let is_certain = is_repeated && self.usual.contains(&over.name);
-        let jump = self.jumps.entry(key.name.clone()).or_insert(Jump { over, after });
-        is_certain.then(|| reason(&jump.after))
+        let is_usual = self.usual.contains(&over.name);
+        self.jumps.entry(key.name.clone()).or_insert(Jump { over, reason: reason.clone() });
+        let reason = is_repeated(records, key).then_some(reason)?;
+        if record.state == "done" && record.order.is_some_and(|order| self.places.contains(&order)) {
+            self.last_jump = Some(reason.clone());
+        }
+        is_usual.then_some(Shift::Now(reason))
     }
 
     /// The call whose outcome had come last when a record's call was made.
-    fn followed(&mut self, records: &HashMap<Key, StepsStep>, record: &StepsStep) -> Option<Key> {
+    fn followed(&mut self, records: &Records, record: &StepsStep) -> Option<Key> {
         if self.by_number.is_empty() {
             for (key, one) in records.iter().filter(|(key, _)| key.inside == record.inside) {
                 let numbers = one.number.into_iter().chain(one.order);
-                self.by_number.extend(numbers.map(|number| (number, (key.clone(), before(one)))));
+                self.by_number.extend(numbers.map(|number| (number, (key.clone(), place(one)))));
+                self.places.insert(place(one));
             }
         }
         let earlier =
-            std::iter::successors(self.by_number.get(&before(record)), |it| self.by_number.get(&it.1));
+            std::iter::successors(self.by_number.get(&place(record)), |it| self.by_number.get(&it.1));
         earlier.map(|it| &it.0).find(|key| !is_idle(key)).cloned()
     }
 }

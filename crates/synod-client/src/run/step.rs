@@ -361,6 +361,9 @@ impl RunningStep {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
         let own = self.run().with(|state| state.replay.restarts.get(&self.key).copied());
         let restarts = own.or(task.grant["restarts"].as_u64()).unwrap_or(0);
+        if let Some(reason) = self.run().with(|state| state.replay.shift_at_key(&self.key)) {
+            return self.run().abort(reason).await;
+        }
         if let Some(repeat) = self.repeat.clone() {
             self.run().stop(repeat).await;
         }

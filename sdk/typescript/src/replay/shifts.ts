@@ -4,8 +4,14 @@
 //   repeated:   check#1 pay#1   check#2          pay#2   check#3 pay#3
 //
 // The second item would get the payment of the third, and the third would be paid again.
-// The sign is a call whose record has followed a call that this run has yet to make.
-// A call that it never makes says nothing: that was the handler of the failure.
+// A call jumps if its record has followed a call that this run has not made, as `pay#2` has followed `check#3`.
+// That alone says nothing, because the other call may be the handler of the failure. These are the signs:
+//
+// - The run makes the other call later, or makes calls with its name outside of handlers.
+// - The call after a jump is new, although the record had another one after it.
+// - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
+// - A call has the input of a record that another call has got.
+// - After the last record of its name, a further step reads its key, as `pay#3` does.
 
 import { type Call, type Identity, idOf, isBookkeeping, isByInput } from "./call.js";
 import type { Records, Shown } from "./records.js";
@@ -14,72 +20,112 @@ import type { Records, Shown } from "./records.js";
 interface Jump {
   /** The call that its record has followed. */
   over: Identity;
-  /** The repeated step. */
-  after: Identity;
+  reason: string;
 }
 
 const numberOf = (record: Shown): number => record.number ?? record.order ?? 0;
+const placeOf = (record: Shown): number => Math.min(record.place ?? Infinity, numberOf(record) - 1);
 
 /** Whether any record of this name serves as well as another. */
-const isIdle = (call: Identity): boolean => call.kind === "sleep" || isBookkeeping(call);
+const isIdle = (call: Identity): boolean => call.kind === "sleep" || (isBookkeeping(call) && call.name !== "(random)");
+
+const isRepeated = (records: Records, { inside, kind, name }: Identity): boolean =>
+  records.byId.has(idOf({ inside, kind, name, occurrence: 2 }));
 
 /** What one scope knows about the order of its calls. */
 export class Shifts {
+  /** The ids of the steps that must not read their keys, with the reasons. */
+  readonly atKey = new Map<string, string>();
   private readonly made = new Set<string>();
   /** The names that it has called, except for those that only handle failures. */
   private readonly usual = new Set<string>();
-  /** Its newest outcome. With branches it is the last one, because they reach their calls in any order. */
+  private readonly repeats = new Map<string, Identity>();
+  /** Its newest outcome. With branches only repeats count, because the others come in any order. */
   private newest?: { order: number; call: Identity };
+  /** Whether its last outcome is older than that. */
+  private isBehind = false;
   private hasFailed = false;
   private isParallel = false;
-  private byNumber?: Map<number | undefined, Shown>;
+  /** That of its last outcome. */
+  private lastName = "";
+  /** That of a call since then. */
+  private forked: string | undefined;
+  /** The names with which branches begin. */
+  private readonly openers = new Set<string>();
+  private readonly byNumber = new Map<number | undefined, Shown>();
+  private readonly places = new Set<number | undefined>();
   private readonly jumps = new Map<string, Jump>();
-  /** For the input and name of each record that a call with another input has got: the repeated step. */
-  private readonly mistaken = new Map<string, Identity>();
+  private lastJump: string | undefined;
+  /** The names of the older records that calls have got after a repeat; also with an input that was not theirs. */
+  private readonly older = new Map<string, string>();
 
-  noteOutcome(call: Identity, order: number, record: Shown): void {
+  noteOutcome(call: Call, order: number, record: Shown): void {
     if (isIdle(call)) return;
     this.hasFailed = record.state === "failed" && call.kind !== "child";
-    if (this.isParallel || order > (this.newest?.order ?? 0)) this.newest = { order, call };
+    [this.lastName, this.forked] = [call.name, undefined];
+    this.isBehind = order < (this.newest?.order ?? 0);
+    if (!this.isBehind && (this.repeats.has(call.id) || !this.isParallel)) this.newest = { order, call };
   }
 
   /** Notes a call. Returns the reason if the run must not go on. */
   check(records: Records, call: Call, isAdapted: boolean): string | undefined {
     if (isIdle(call)) return undefined;
-    const { inside, kind, name } = call;
-    const isRepeated = records.byId.has(idOf({ inside, kind, name, occurrence: 2 }));
-    this.made.add(call.id);
+    const [{ id, name, input }, { lastJump }, record] = [call, this, records.byId.get(call.id)];
+    this.lastJump = undefined;
+    this.made.add(id);
     this.isParallel ||= call.scope.calls.size > 0;
-    if (!this.hasFailed || !isRepeated) this.usual.add(name);
-    if (!this.newest || isByInput(call) || (isAdapted && this.isParallel)) return undefined;
-    const jump = this.jumps.get(name);
-    if (jump && this.made.has(idOf(jump.over)) && this.usual.has(jump.over.name)) return reason(call, jump.after);
-    const record = records.byId.get(call.id);
-    const isOther = call.input !== undefined && record?.input !== call.input;
-    const after = isOther && this.mistaken.get(`${call.input} ${name}`);
-    if (after) return reason(call, after);
+    if (this.forked) this.openers.add(this.forked).add(name);
+    this.forked = name;
+    if (record?.reopened || record?.tries) this.repeats.set(id, call);
+    if (!this.hasFailed || !isRepeated(records, call)) this.usual.add(name);
+    if (lastJump && !record && !call.scope.calls.size) return lastJump;
+    if (isByInput(call) || (isAdapted && this.isParallel)) return undefined;
+    const [repeat] = this.repeats.values();
+    if (repeat && record && this.isSwapped(records, record)) return reasonFor(name, repeat);
+    if (!this.newest) return undefined;
+    const isOther = input !== undefined && record?.input !== input;
+    if (isOther && this.older.has(`${input} ${name}`)) return this.older.get(`${input} ${name}`);
+    const [jump, older] = [this.jumps.get(name), this.older.get(` ${name}`)];
+    if (jump && this.made.has(idOf(jump.over)) && this.usual.has(jump.over.name)) return jump.reason;
+    if (!record && this.isBehind && older) this.atKey.set(id, older);
     if (!record || numberOf(record) >= this.newest.order) return undefined;
-    if (isOther) this.mistaken.set(`${record.input} ${name}`, this.newest.call);
+    const reason = reasonFor(name, this.newest.call);
+    if (isOther) this.older.set(`${record.input} ${name}`, reason);
+    this.older.set(` ${name}`, older ?? reason);
+    return this.isParallel && this.isBehind ? undefined : this.takeOlder(records, record, reason);
+  }
+
+  /** Whether a branch of a pool would get the record of another one. */
+  private isSwapped(records: Records, record: Shown): boolean {
+    const isOpen = this.isParallel && !this.openers.has(record.name) && record.name !== this.lastName;
+    const over = isOpen && isRepeated(records, record) ? this.followed(records, record) : undefined;
+    return over?.name === this.lastName && !this.made.has(idOf(over));
+  }
+
+  /** Looks at a call whose record is older than an outcome that the scope has got. */
+  private takeOlder(records: Records, record: Shown, reason: string): string | undefined {
     const over = this.followed(records, record);
-    if (!over || this.made.has(idOf(over)) || over.name === name) return undefined;
-    if (!jump) this.jumps.set(name, { over, after: this.newest.call });
-    return isRepeated && this.usual.has(over.name) ? reason(call, this.newest.call) : undefined;
+    if (!over || this.made.has(idOf(over)) || over.name === record.name) return undefined;
+    if (!this.jumps.has(record.name)) this.jumps.set(record.name, { over, reason });
+    if (!isRepeated(records, record)) return undefined;
+    if (record.state === "done" && this.places.has(record.order)) this.lastJump = reason;
+    return this.usual.has(over.name) ? reason : undefined;
   }
 
   /** The call whose outcome had come last when a record's call was made. */
   private followed(records: Records, record: Shown): Shown | undefined {
-    if (!this.byNumber) {
-      this.byNumber = new Map();
-      for (const one of records.byId.values())
-        if (one.inside === record.inside) this.byNumber.set(one.number, one).set(one.order, one);
+    for (const one of this.byNumber.size ? [] : records.byId.values()) {
+      if (one.inside !== record.inside) continue;
+      this.byNumber.set(one.number, one).set(one.order, one);
+      this.places.add(placeOf(one));
     }
     let found: Shown | undefined = record;
-    do found = this.byNumber.get(Math.min(found.place ?? Infinity, numberOf(found) - 1));
+    do found = this.byNumber.get(placeOf(found));
     while (found && isIdle(found));
     return found;
   }
 }
 
-function reason({ name }: Identity, after: Identity): string {
-  return `the calls of \`${name.slice(0, 60)}\` would get each other's records, because the loop has taken another way after \`${after.name.slice(0, 60)}#${after.occurrence}\`; complete that item and the other failed ones in a new task, and put the item into the names of these steps`;
+function reasonFor(name: string, after: Identity): string {
+  return `after the repeat of \`${after.name.slice(0, 60)}#${after.occurrence}\`, the calls of \`${name.slice(0, 60)}\` would get each other's records; \`synod queue steps\` shows what has succeeded by now, so do only the rest in a new task; in the code, put each item into a step with a name of its own`;
 }

@@ -51,6 +51,12 @@ export async function outcome(run: Run, call: Call, work?: () => Promise<void>):
   if (refusal && !run.current?.branch.isDropped) await refusal;
   const shift = (call.scope.shifts ??= new Shifts()).check(run.replay.records, call, run.replay.isAdapted);
   if (shift) return run.fail(new FatalError(shift));
+  const atKey = call.scope.shifts.atKey.get(call.id);
+  if (atKey)
+    call.atKey = () => {
+      run.abort(new FatalError(atKey));
+      throw run.cause!;
+    };
   run.keys.beforeSuspension ??= () => run.keys.endTry() || freeKeys(run);
   freeKeys(run, call);
   let record: Shown;

@@ -30,6 +30,7 @@ fn judge(house: &House, task: &str, case: &Case, mut paid: Vec<String>) {
     paid.sort();
     if case.is_shifted {
         assert!(shown["state"] == "dead" && shown.to_string().contains(SAID), "{:?}: {shown}", case.faults);
+        assert!(house.run(&["why", task]).out.contains("would end in the same way"));
         assert!(paid.windows(2).all(|pair| pair[0] != pair[1]), "{paid:?}");
     } else {
         assert_eq!((&shown["state"], paid), (&json!("done"), due), "{:?}: {shown}", case.faults);
@@ -69,6 +70,47 @@ fn a_shifted_loop_stops_in_rust() {
             }
         });
         judge(house, &task, case, calls.lock().unwrap().clone());
+    }
+}
+
+#[test]
+fn a_later_loop_does_not_pay_for_a_list_that_has_grown() {
+    for draws in [false, true] {
+        let (house, paid, is_down) = (&House::open(), &Mutex::new(Vec::new()), &Mutex::new(true));
+        let (space, task) = (house.space().agent("heron"), push(house));
+        let read = |item: u32| async move {
+            let fails = item == 0 && std::mem::take(&mut *is_down.lock().unwrap());
+            if fails { Err(Failure::new("busy")) } else { Ok(item) }
+        };
+        let pay = |step: synod_client::RunningStep, item: u32| async move {
+            step.key().await?;
+            paid.lock().unwrap().push(item);
+            Ok(())
+        };
+        let function = |run: Run| async move {
+            let (mut outcome, mut due) = (Ok(()), Vec::new());
+            for item in 0..3 {
+                match run.step(&format!("read {item}"), |_| read(item)).await {
+                    Ok(_) if draws => {
+                        run.random().await?;
+                        run.step(&format!("pay {item}"), |step| pay(step, item)).await?;
+                    }
+                    Ok(item) => due.push(item),
+                    Err(failure) => outcome = Err(failure),
+                }
+            }
+            for item in due {
+                run.step("pay", |step| pay(step, item)).await?;
+            }
+            outcome
+        };
+        block(async {
+            while let Some(claimed) = space.queue().claim("q", Claim::default()).await.unwrap().pop() {
+                space.queue().run(claimed, function).await.unwrap();
+            }
+        });
+        assert!(house.ask(&format!("queue show {task}")).to_string().contains(SAID));
+        assert_eq!(*paid.lock().unwrap(), [1, 2]);
     }
 }
 

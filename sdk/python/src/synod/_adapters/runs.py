@@ -13,10 +13,12 @@ import threading
 from collections import defaultdict
 from typing import Any, NamedTuple
 
+from .._replay import warned
 from .._replay.nodes import node_of
 from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.steps import Scope, checksum
+from .._replay.shifts import reason_for
+from .._replay.steps import Scope, StepError, checksum
 from .._replay.turns import LATE, LOOK
 
 MARK = re.compile(rf"{RUN}(\w+) (\d+) (\w+) (\w+)")
@@ -74,7 +76,10 @@ class Runs:
             recorded = self._known[start.agent].setdefault(number, (start.node, start.input))
             if is_other:
                 self._displaced.add(Start(start.scope, start.agent, *recorded))
-        if start in self._displaced:
+        if start in self._displaced and warned.is_reopened(self._run._earlier_warnings):
+            self._run.abort(StepError(reason_for(f"the runs of `{name:.60}`", "the repeat of a failed step")))
+            self._run.check()
+        elif start in self._displaced:
             self._run.warn(f"an earlier run of `{name}` has got the records of this one; {self._run.rule}")
             self._run.check()
         return number

@@ -17,10 +17,10 @@ from .._client.repeats import steps_from
 from .._errors import FatalError, Refusal, SynodError
 from .._values.providers import chain
 from .._values.types import sendable
-from . import doubts, nodes, repeats, reruns, warned
+from . import claims, doubts, nodes, repeats, reruns, warned
 from .records import IN_DOUBT, UNCLEAR, is_marked, is_unclear
 from .run import Run
-from .steps import LOST_ANSWER, Call, Fields, Key, Made, Miss, Scope, checksum, data_of
+from .steps import LOST_ANSWER, Call, Fields, Key, Made, Miss, Scope, StepError, checksum, data_of
 
 COUNTER = re.compile(r"(\w+_)?(attempts?|retry|retries|try|tries|timeout)(_\w+)?")
 """The names of values that differ between the tries of one call."""
@@ -295,6 +295,11 @@ def check_key(run: Run, scope: Scope) -> None:
     """Look at a step that reads its key, and at those around it."""
     for step in steps_from(scope):
         step.has_key_inside = True
+        if step.call and step.call.is_of_thread:
+            claims.note(run, step.call)
+        if step.call and (reason := step.call.scope.shifts.at_key.get(step.call.key)):
+            run.abort(StepError(reason))
+            run.check()
         if step.call and step.call.at_key:
             step.call.at_key()
         if step.call and (step.call.visit or step.call.tool):

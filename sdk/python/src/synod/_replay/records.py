@@ -17,6 +17,8 @@ CHECKPOINT = re.compile(r"graph(#\d+)?( [0-9a-f]{16})? checkpoint")
 """The records of LangGraph's state. They are outside of all steps, also if their graph runs in one."""
 KEYED = "(keyed) "
 """Begins the name of a step which lists calls that have an effect."""
+CLAIM = "(claim) "
+"""Begins the name of a step which says with what input a thread has begun a call."""
 OWN = "own"
 """In a process with an adapter, the digest of the steps that a program makes while no agent runs."""
 RUN = "run "
@@ -86,6 +88,8 @@ class Records:
         """For each scope and node, the calls that the program has made there in earlier runs, and its keyed tools."""
         self.by_input: defaultdict[tuple[str, str, str, int | None], list[int]] = defaultdict(list)
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
+        self.claims: dict[Key, int] = {}
+        """The inputs of the steps that threads have begun."""
         self._has_withdrawals = self.has_nodes = False
         self.versions: dict[str, int] = {}
         """The versions that the task follows, by the names of their steps."""
@@ -127,6 +131,8 @@ class Records:
             if key.name.startswith(KEYED) and "result" in record:
                 self.add_keyed(record["result"])
                 self.keyed_left.update({Key(*call): (node, record) for call, node in record["result"]["calls"]})
+            if key.name.startswith(CLAIM) and "result" in record:
+                self._add_claim(Key(*record["result"][0]), record["result"][1])
             if "input" in record:
                 self.by_input[key.inside, key.kind, key.name, record["input"]].append(key.occurrence)
             path = key.inside
@@ -149,6 +155,10 @@ class Records:
             self.held[fence] = record
         elif (release := RELEASE.match(key.name)) and record["state"] == "done":
             self.release(int(release[1]), record.get("input") or record["order"])
+
+    def _add_claim(self, key: Key, input: int) -> None:
+        self.claims[key] = input
+        self.by_input[key.inside, key.kind, key.name, input].append(key.occurrence)
 
     def add_keyed(self, listed: Fields) -> None:
         self.keyed.update(Key(*call) for call, _ in listed["calls"])

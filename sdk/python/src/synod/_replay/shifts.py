@@ -4,8 +4,14 @@
     repeated:   check#1 pay#1   check#2          pay#2   check#3 pay#3
 
 The second item would get the payment of the third, and the third would be paid again.
-The sign is a call whose record has followed a call that this run has yet to make.
-A call that it never makes says nothing: that was the handler of the failure.
+A call *jumps* if its record has followed a call that this run has not made, as `pay#2` has followed `check#3`.
+That alone says nothing, because the other call may be the handler of the failure. These are the signs:
+
+- The run makes the other call later, or makes calls with its name outside of handlers.
+- The call after a jump is new, although the record had another one after it.
+- In a pool that a repeat has left with fewer branches, the call follows another one with that name.
+- A call has the input of a record that another call has got.
+- After the last record of its name, a further step reads its key, as `pay#3` does.
 """
 
 from __future__ import annotations
@@ -22,97 +28,142 @@ class Jump(NamedTuple):
 
     over: Key
     """The call that its record has followed."""
-    after: Key
-    """The repeated step."""
+    reason: str
 
 
 def _number(record: Fields) -> int:
     return int(record.get("number") or record.get("order", 0))
 
 
+def _place(record: Fields) -> int:
+    return int(min(record.get("place", _number(record)), _number(record) - 1))
+
+
 def _is_idle(key: Key) -> bool:
     """Whether any record of this name serves as well as another."""
-    return key.kind == "sleep" or key.is_bookkeeping
+    return key.kind == "sleep" or (key.is_bookkeeping and key.name != "(random)")
 
 
 class Shifts:
     """What one scope knows about the order of its calls."""
 
-    __slots__ = ("_by_number", "_has_failed", "_is_parallel", "_jumps", "_made", "_mistaken", "_newest", "_usual")
-
     def __init__(self) -> None:
+        self.at_key: dict[Key, str] = {}
+        """The steps that must not read their keys, with the reasons."""
         self._made: set[Key] = set()
         self._usual: set[str] = set()
         """The names that it has called, except for those that only handle failures."""
+        self._repeats: dict[Key, None] = {}
         self._newest: tuple[int, Key] | None = None
-        """Its newest outcome. With branches it is the last one, because they reach their calls in any order."""
-        self._has_failed = self._is_parallel = False
+        """Its newest outcome. With branches only repeats count, because the others come in any order."""
+        self._is_behind = self._has_failed = self._is_parallel = False
+        """Whether its last outcome is older than that, and whether it is a failure."""
+        self._last_name = ""
+        """That of its last outcome."""
+        self._forked: str | None = None
+        """That of a call since then."""
+        self._openers: set[str] = set()
+        """The names with which branches begin."""
         self._by_number: dict[int, tuple[Key, Fields]] = {}
+        self._places: set[int] = set()
         self._jumps: dict[str, Jump] = {}
-        self._mistaken: dict[tuple[str, int], Key] = {}
-        """For the name and input of each record that a call with another input has got: the repeated step."""
+        self._last_jump: str | None = None
+        self._older: dict[tuple[str, int | None], str] = {}
+        """The names of the older records that calls have got after a repeat; also with an input that was not theirs."""
 
     def note_outcome(self, key: Key, number: int, record: Fields) -> None:
         if not _is_idle(key):
             self._has_failed = record.get("state") == "failed" and key.kind != "child"
-            if self._is_parallel or not self._newest or number > self._newest[0]:
+            newest = self._newest[0] if self._newest else 0
+            self._is_behind, self._last_name, self._forked = number < newest, key.name, None
+            if number > newest and (key in self._repeats or not self._is_parallel):
                 self._newest = number, key
 
     def check(self, records: Records, call: Call, *, has_order: bool) -> str | None:
         """Note a call. Return the reason if the run must not go on."""
-        key = call.key
+        key, record = call.key, records.by_key.get(call.key, {})
         if _is_idle(key):
             return None
+        last_jump, self._last_jump = self._last_jump, None
         self._made.add(key)
         self._is_parallel |= bool(call.scope.calls)
-        if not self._has_failed or key._replace(occurrence=2) not in records.by_key:
+        self._openers.update((self._forked, key.name) if self._forked else ())
+        self._forked = key.name
+        if record.get("reopened") or "tries" in record:
+            self._repeats[key] = None
+        if not self._has_failed or not _is_repeated(records, key):
             self._usual.add(key.name)
-        if call.is_adapted or call.node or not self._newest:
+        if last_jump and not record and not call.scope.calls:
+            return last_jump
+        if call.is_adapted or call.node or not (self._newest or self._repeats) or _has_own_input(records, call, record):
             return None
-        record, after = records.by_key.get(key, {}), None
-        if call.input is not None and record.get("input") != call.input:
-            after = self._mistaken.get((key.name, call.input))
-        elif call.input is not None and _has_own_input(records, call):
-            return None
+        if has_order and self._is_swapped(records, key, record):
+            return _reason(key, next(iter(self._repeats)))
+        is_other = call.input is not None and record.get("input") != call.input
+        if is_other and (key.name, call.input) in self._older:
+            return self._older[key.name, call.input]
         jump = self._jumps.get(key.name)
         if jump and jump.over in self._made and jump.over.name in self._usual:
-            after = jump.after
-        if not after and 0 < _number(record) < self._newest[0]:
-            after = self._take_older(records, call, record, self._newest[1], has_order=has_order)
-        return _reason(key, after) if after else None
+            return jump.reason
+        if not record and self._is_behind and (key.name, None) in self._older:
+            self.at_key[key] = self._older[key.name, None]
+        if not self._newest or not 0 < _number(record) < self._newest[0]:
+            return None
+        reason = _reason(key, self._newest[1])
+        if is_other and "input" in record:
+            self._older[key.name, record["input"]] = reason
+        return self._take_older(records, key, record, reason) if has_order else None
 
-    def _take_older(self, records: Records, call: Call, record: Fields, after: Key, *, has_order: bool) -> Key | None:
+    def _is_swapped(self, records: Records, key: Key, record: Fields) -> bool:
+        """Whether a branch of a pool would get the record of another one."""
+        is_open = self._is_parallel and self._repeats and record and key.name not in self._openers
+        over = self._followed(records, key, record) if is_open and _is_repeated(records, key) else None
+        return bool(over and over.name == self._last_name != key.name and over not in self._made)
+
+    def _take_older(self, records: Records, key: Key, record: Fields, reason: str) -> str | None:
         """Look at a call whose record is older than an outcome that the scope has got."""
-        key = call.key
-        if record.get("input", call.input) != call.input:
-            self._mistaken[key.name, record["input"]] = after
-        over = self._followed(records, key, record) if has_order else None
+        self._older.setdefault((key.name, None), reason)
+        over = None if self._is_parallel and self._is_behind else self._followed(records, key, record)
         if not over or over in self._made or over.name == key.name:
             return None
-        self._jumps.setdefault(key.name, Jump(over, after))
-        return after if over.name in self._usual and key._replace(occurrence=2) in records.by_key else None
+        self._jumps.setdefault(key.name, Jump(over, reason))
+        if not _is_repeated(records, key):
+            return None
+        if record.get("state") == "done" and record.get("order") in self._places:
+            self._last_jump = reason
+        return reason if over.name in self._usual else None
 
     def _followed(self, records: Records, key: Key, record: Fields) -> Key | None:
         """Return the call whose outcome had come last when a record's call was made."""
         if not self._by_number:
-            own = (one for one in records.by_key.copy().items() if one[0].inside == key.inside)
+            own = [one for one in records.by_key.copy().items() if one[0].inside == key.inside]
             self._by_number = {n: one for one in own for n in (one[1].get("number"), one[1].get("order")) if n}
-        while found := self._by_number.get(min(record.get("place", _number(record)), _number(record) - 1)):
+            self._places = {_place(one[1]) for one in own}
+        while found := self._by_number.get(_place(record)):
             key, record = found
             if not _is_idle(key):
                 return key
         return None
 
 
-def _has_own_input(records: Records, call: Call) -> bool:
-    """Whether its input tells it from the calls next to it."""
+def _is_repeated(records: Records, key: Key) -> bool:
+    return key._replace(occurrence=2) in records.by_key
+
+
+def _has_own_input(records: Records, call: Call, record: Fields) -> bool:
+    """Whether a record has the input of this call, and that tells it from the calls next to it."""
+    if call.input is None or record.get("input") != call.input:
+        return False
     others = (records.by_key.get(call.key._replace(occurrence=call.key.occurrence + n), {}) for n in (-1, 1))
     return any(other.get("input", call.input) != call.input for other in others)
 
 
 def _reason(key: Key, after: Key) -> str:
+    return reason_for(f"the calls of `{key.name:.60}`", f"the repeat of `{after.name:.60}#{after.occurrence}`")
+
+
+def reason_for(calls: str, repeat: str) -> str:
     return (
-        f"the calls of `{key.name:.60}` would get each other's records, because the loop has taken another way after "
-        f"`{after.name:.60}#{after.occurrence}`; complete that item and the other failed ones in a new task, "
-        "and put the item into the names of these steps"
+        f"after {repeat}, {calls} would get each other's records; `synod queue steps` shows what has succeeded by "
+        "now, so do only the rest in a new task; in the code, put each item into a step with a name of its own"
     )

@@ -272,6 +272,8 @@ class Call:
     is_reaction: bool = False
     """Whether it is a tool that the program calls in the handler of an exception. That may be a compensation."""
     is_of_model: bool = False
+    is_of_thread: bool = False
+    """Whether it is a step that a thread of the program makes."""
     is_of_tool: bool = False
     """Whether it is a tool that has begun, or a step that the code of such a tool calls."""
     tool: Any = None

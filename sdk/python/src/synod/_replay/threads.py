@@ -111,7 +111,9 @@ class ThreadedRun(Run):
             self.warn(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
         if is_branch and input is not None:
             self._await_owner(kind, name, input)
-        return super()._count(kind, name, input)
+        call = super()._count(kind, name, input)
+        call.is_of_thread = is_branch and kind == "step" and not call.node and not self.replay.agents
+        return call
 
     def _await_owner(self, kind: str, name: str, input: int) -> None:
         """Leave the next record to another thread, if it has other arguments and this call has none of its own."""
@@ -119,6 +121,8 @@ class ThreadedRun(Run):
 
         def is_for_other() -> bool:
             key = Key(scope.path, kind, name, scope.counts.get((kind, name), 0) + 1)
+            if key not in records.by_key:
+                return records.claims.get(key, input) != input
             return records.is_unclaimed(key) and records.by_key[key].get("input", input) != input
 
         if (scope.path, kind, name, input) not in records.by_input and not self._inputs_change:

@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::{PASSED, REOPENED, REPLACED};
+use synod_values::steps::{PASSED, REOPENED, REPLACED, SHIFTED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -146,6 +146,10 @@ impl Queues {
         let is_cancelling = self.is_cancelling(task);
         if self.is_replaced(task) && self.undoing_since(task).is_none() {
             return REPLACED.into();
+        }
+        if self.history(task).last().is_some_and(|last| last.reason.contains(SHIFTED)) {
+            return "its records do not fit its loop any more, so a plain retry would end in the same way"
+                .into();
         }
         if let Some(parent) = self.left_behind_by(task, rules) {
             let own = if self.has_given_up(task) {
