@@ -237,3 +237,37 @@ def test_the_branches_of_a_pool_do_not_get_each_others_payments(client: Client) 
     with working(client, handle):
         shown = ended(client, client.queue.push("work", backoff_ms=0).task)
     assert (SAID in shown.history[-1].reason, paid) == (True, ["pay 1"])
+
+
+@both
+@pytest.mark.parametrize("way", ["deploy", "log", "alert", "jitter"])
+def test_a_loop_whose_items_keep_their_records_goes_on(client: Client, form: Form, way: str) -> None:
+    faults, paid = {1}, list[int]()
+
+    def pay(task: Any, item: int) -> None:
+        if task.step_key and way != "deploy" and item in faults:
+            faults.remove(item)
+            raise OSError("busy")
+        paid.append(item)
+
+    async def handle(task: Any, wait: Any) -> None:
+        errors = list[OSError]()
+        if way == "log" or task.attempt > 1:
+            await wait(task.step("log", int)) if way in ("log", "deploy") else None
+        for item in range(3):
+            if way == "deploy" and (item, task.attempt) == (2, 1):
+                raise ValueError("old code")
+            try:
+                await wait(task.step(f"pay {item}" if way == "jitter" else "pay", lambda item=item: pay(task, item)))
+                if way == "jitter":
+                    await wait(task.sleep("pace", await wait(task.random()) / 1_000))
+            except OSError as error:
+                errors.append(error)
+                await wait(task.step("log", int))
+        await wait(task.step("alert" if errors else "finish", int))
+        for error in errors:
+            raise error
+
+    with working(client, form(handle)):
+        assert ended(client, client.queue.push("work", backoff_ms=0).task).state == "done"
+    assert sorted(paid) == [0, 1, 2]

@@ -220,8 +220,10 @@ impl Run {
             if grant["steps"].is_null() { Default::default() } else { self.read(None, None).await? };
         self.with(|state| {
             state.skipped = grant["emitted"].as_u64().unwrap_or(0);
+            state.replay.is_out_of_turn =
+                about.warnings.iter().any(|it| it.contains(synod_values::steps::REOPENED));
             state.replay.is_checked = match self.options.is_strict {
-                true => !about.warnings.iter().any(|it| it.contains(synod_values::steps::REOPENED)),
+                true => !state.replay.is_out_of_turn,
                 false => about.warnings.iter().all(|it| it.contains(synod_values::steps::LOST_ANSWER)),
             };
             state.replay.begin(records);

@@ -152,6 +152,8 @@ pub struct Replay {
     pub versions: HashMap<String, u64>,
     /// Whether a departure from the records is still reported.
     pub is_checked: bool,
+    /// Whether the node has reopened a failure that calls had followed.
+    pub is_out_of_turn: bool,
     /// For each scope, the records of earlier runs that no call has asked for, by number.
     unclaimed: HashMap<Option<String>, BTreeMap<u64, Key>>,
     /// The paths of the steps in which earlier runs have recorded calls.
@@ -309,6 +311,7 @@ impl Replay {
     /// Notes a call that is about to open. Returns the reason if the records of a loop are shifted.
     pub fn shift(&mut self, call: &Call) -> Option<String> {
         let scope = self.scopes.entry(call.key.scope()).or_default();
+        scope.shifts.is_out_of_turn = self.is_out_of_turn;
         match scope.shifts.check(&self.records, call, scope.open == 0)? {
             Shift::Now(reason) => return Some(reason),
             Shift::AtKey(reason) => self.shifted.push((call.key.path() + "/", reason)),

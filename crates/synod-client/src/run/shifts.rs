@@ -10,7 +10,7 @@
 //! That alone says nothing, because the other call may be the handler of the failure. These are the signs:
 //!
 //! - The run makes the other call later, or makes calls with its name outside of handlers.
-//! - The call after a jump is new, although the record had another one after it.
+//! - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 //! - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
 //! - A call has the input of a record that another call has got.
 //! - After the last record of its name, a further step reads its key, as `pay#3` does.
@@ -19,6 +19,9 @@ use super::machine::{Call, Key};
 use crate::verbs::queue::full::StepsStep;
 use std::collections::{HashMap, HashSet};
 use synod_values::steps;
+
+/// Its shift does harm only if a new step uses the number, and not if it only sets a pause.
+const RANDOM: &str = "(random)";
 
 type Records = HashMap<Key, StepsStep>;
 
@@ -58,9 +61,12 @@ pub struct Shifts {
     openers: HashSet<String>,
     /// For the number of each outcome: its call, and the place of that call.
     by_number: HashMap<u64, (Key, u64)>,
-    places: HashSet<u64>,
+    /// Each recorded call, with the stems of those that have followed it.
+    next: HashSet<(Key, String)>,
     jumps: HashMap<String, Jump>,
-    last_jump: Option<String>,
+    last_jump: Option<(Key, String)>,
+    /// Whether the node has reopened a failure that calls had followed.
+    pub is_out_of_turn: bool,
     /// The names of the older records that calls have got after a repeat; also with an input that was not theirs.
     older: HashMap<(String, Option<u64>), String>,
 }
@@ -73,9 +79,14 @@ fn place(record: &StepsStep) -> u64 {
     record.place.unwrap_or(u64::MAX).min(number(record).saturating_sub(1))
 }
 
+/// What the calls of all items have in common.
+fn stem(key: &Key) -> String {
+    key.name.chars().take_while(|it| it.is_alphabetic()).collect()
+}
+
 /// Whether any record of this name serves as well as another.
 fn is_idle(key: &Key) -> bool {
-    key.kind == "sleep" || key.name.starts_with('(') && key.name != "(random)"
+    key.kind == "sleep" || key.name.starts_with('(') && key.name != RANDOM
 }
 
 fn is_repeated(records: &Records, key: &Key) -> bool {
@@ -90,7 +101,8 @@ impl Shifts {
         (self.last_name, self.forked) = (key.name.clone(), None);
         self.has_failed = has_failed && key.kind != "child";
         self.is_behind = self.newest.as_ref().is_some_and(|(newest, _)| order < *newest);
-        if !self.is_behind && (self.repeats.contains(key) || !self.is_parallel) {
+        let is_armed = self.is_out_of_turn || !self.repeats.is_empty();
+        if !self.is_behind && (self.repeats.contains(key) || is_armed && !self.is_parallel) {
             self.newest = Some((order, key.clone()));
         }
     }
@@ -108,7 +120,9 @@ impl Shifts {
         let (record, name) = (records.get(key), &key.name);
         self.made.insert(key.clone());
         self.is_parallel |= !is_alone;
-        self.repeats.extend(record.filter(|it| it.reopened || it.tries.is_some()).map(|_| key.clone()));
+        if record.is_some_and(|it| it.reopened || self.is_out_of_turn && it.tries.is_some()) {
+            self.repeats.insert(key.clone());
+        }
         if !self.has_failed || !is_repeated(records, key) {
             self.usual.insert(name.clone());
         }
@@ -123,7 +137,11 @@ impl Shifts {
         let is_other = input.is_some() && record.and_then(|it| it.input) != *input;
         let older = |input| self.older.get(&(name.clone(), input)).cloned();
         let is_made = |it: &&Jump| self.made.contains(&it.over) && self.usual.contains(&it.over.name);
-        let reason = self.last_jump.take().filter(|_| record.is_none() && is_alone);
+        let reason = self
+            .last_jump
+            .take()
+            .filter(|it| record.is_none() && self.next.contains(&(it.0.clone(), stem(key))))
+            .map(|it| it.1);
         let reason = reason.or_else(|| older(*input).filter(|_| is_other));
         if let Some(reason) = reason.or_else(|| Some(self.jumps.get(name).filter(is_made)?.reason.clone())) {
             return Some(Shift::Now(reason));
@@ -154,24 +172,31 @@ impl Shifts {
     ) -> Option<Shift> {
         let over =
             self.followed(records, record).filter(|it| !self.made.contains(it) && it.name != key.name)?;
-        let is_usual = self.usual.contains(&over.name);
-        self.jumps.entry(key.name.clone()).or_insert(Jump { over, reason: reason.clone() });
-        let reason = is_repeated(records, key).then_some(reason)?;
-        if record.state == "done" && record.order.is_some_and(|order| self.places.contains(&order)) {
-            self.last_jump = Some(reason.clone());
+        let (is_repeated, is_usual) = (is_repeated(records, key), self.usual.contains(&over.name));
+        self.last_jump = is_repeated.then(|| (key.clone(), reason.clone()));
+        if key.name == RANDOM {
+            return None;
         }
-        is_usual.then_some(Shift::Now(reason))
+        self.jumps.entry(key.name.clone()).or_insert(Jump { over, reason: reason.clone() });
+        // The next item's own call of the repeated step may have followed a handler with a usual name, such as `log`.
+        let may_be_next = !record.reopened && self.repeats.iter().any(|it| it.name == key.name);
+        (is_repeated && is_usual && !may_be_next).then_some(Shift::Now(reason))
     }
 
     /// The call whose outcome had come last when a record's call was made.
     fn followed(&mut self, records: &Records, record: &StepsStep) -> Option<Key> {
         if self.by_number.is_empty() {
-            for (key, one) in records.iter().filter(|(key, _)| key.inside == record.inside) {
+            let own = || records.iter().filter(|(key, _)| key.inside == record.inside);
+            for (key, one) in own() {
                 let numbers = one.number.into_iter().chain(one.order);
                 self.by_number.extend(numbers.map(|number| (number, (key.clone(), place(one)))));
-                self.places.insert(place(one));
             }
+            self.next = own().filter_map(|(key, one)| Some((self.before(one)?, stem(key)))).collect();
         }
+        self.before(record)
+    }
+
+    fn before(&self, record: &StepsStep) -> Option<Key> {
         let earlier =
             std::iter::successors(self.by_number.get(&place(record)), |it| self.by_number.get(&it.1));
         earlier.map(|it| &it.0).find(|key| !is_idle(key)).cloned()

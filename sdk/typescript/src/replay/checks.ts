@@ -55,6 +55,7 @@ export class Checks {
     const warning = warnings.at(-1);
     // The node has reopened a failure that calls had followed. No replay can follow all records then.
     const isReopened = warnings.some((one) => one.includes("is tried again, although"));
+    this.run.replay.records.isOutOfTurn = isReopened;
     this.areOn = !isReopened && (Boolean(terms.strict) || !warning || HARMLESS.test(warning));
     if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
   }

@@ -64,6 +64,8 @@ export class Records {
   /** By id: for the steps that have failed before a retry gave the others new idempotency keys. */
   readonly restarts = new Map<string, number>();
   cancel?: Shown;
+  /** Whether the node has reopened a failure that calls had followed. */
+  isOutOfTurn = false;
   highest = 0;
   /** The newest outcome of earlier runs. */
   resumedAt = 0;

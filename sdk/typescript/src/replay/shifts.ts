@@ -8,13 +8,16 @@
 // That alone says nothing, because the other call may be the handler of the failure. These are the signs:
 //
 // - The run makes the other call later, or makes calls with its name outside of handlers.
-// - The call after a jump is new, although the record had another one after it.
+// - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 // - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
 // - A call has the input of a record that another call has got.
 // - After the last record of its name, a further step reads its key, as `pay#3` does.
 
 import { type Call, type Identity, idOf, isBookkeeping, isByInput } from "./call.js";
-import type { Records, Shown } from "./records.js";
+import { OWN, type Records, type Shown } from "./records.js";
+
+/** Its shift does harm only if a new step uses the number, and not if it only sets a pause. */
+const RANDOM = "(random)";
 
 /** A call has got a record out of turn. */
 interface Jump {
@@ -26,8 +29,11 @@ interface Jump {
 const numberOf = (record: Shown): number => record.number ?? record.order ?? 0;
 const placeOf = (record: Shown): number => Math.min(record.place ?? Infinity, numberOf(record) - 1);
 
+/** What the calls of all items have in common. */
+const stemOf = (name: string): string => name.split(/\P{L}/u, 1)[0]!;
+
 /** Whether any record of this name serves as well as another. */
-const isIdle = (call: Identity): boolean => call.kind === "sleep" || (isBookkeeping(call) && call.name !== "(random)");
+const isIdle = (call: Identity): boolean => call.kind === "sleep" || (isBookkeeping(call) && call.name !== RANDOM);
 
 const isRepeated = (records: Records, { inside, kind, name }: Identity): boolean =>
   records.byId.has(idOf({ inside, kind, name, occurrence: 2 }));
@@ -53,9 +59,11 @@ export class Shifts {
   /** The names with which branches begin. */
   private readonly openers = new Set<string>();
   private readonly byNumber = new Map<number | undefined, Shown>();
-  private readonly places = new Set<number | undefined>();
+  /** The id of each recorded call, after the stem of one that has followed it. */
+  private readonly next = new Set<string>();
   private readonly jumps = new Map<string, Jump>();
-  private lastJump: string | undefined;
+  private lastJump: { id: string; reason: string } | undefined;
+  private isOutOfTurn = false;
   /** The names of the older records that calls have got after a repeat; also with an input that was not theirs. */
   private readonly older = new Map<string, string>();
 
@@ -64,7 +72,8 @@ export class Shifts {
     this.hasFailed = record.state === "failed" && call.kind !== "child";
     [this.lastName, this.forked] = [call.name, undefined];
     this.isBehind = order < (this.newest?.order ?? 0);
-    if (!this.isBehind && (this.repeats.has(call.id) || !this.isParallel)) this.newest = { order, call };
+    if (!this.isBehind && (this.repeats.has(call.id) || (this.isOutOfTurn && !this.isParallel)))
+      this.newest = { order, call };
   }
 
   /** Notes a call. Returns the reason if the run must not go on. */
@@ -76,9 +85,12 @@ export class Shifts {
     this.isParallel ||= call.scope.calls.size > 0;
     if (this.forked) this.openers.add(this.forked).add(name);
     this.forked = name;
-    if (record?.reopened || record?.tries) this.repeats.set(id, call);
+    if (record?.reopened || (records.isOutOfTurn && record?.tries)) this.repeats.set(id, call);
+    this.isOutOfTurn = records.isOutOfTurn || this.repeats.size > 0;
     if (!this.hasFailed || !isRepeated(records, call)) this.usual.add(name);
-    if (lastJump && !record && !call.scope.calls.size) return lastJump;
+    if (lastJump && !record && this.next.has(`${stemOf(name)} ${lastJump.id}`)) return lastJump.reason;
+    // A step with another digest than its record ends the task by itself.
+    if (record?.digest !== undefined && record.digest !== OWN && call.input === undefined) return undefined;
     if (isByInput(call) || (isAdapted && this.isParallel)) return undefined;
     const [repeat] = this.repeats.values();
     if (repeat && record && this.isSwapped(records, record)) return reasonFor(name, repeat);
@@ -106,18 +118,24 @@ export class Shifts {
   private takeOlder(records: Records, record: Shown, reason: string): string | undefined {
     const over = this.followed(records, record);
     if (!over || this.made.has(idOf(over)) || over.name === record.name) return undefined;
+    const hasOthers = isRepeated(records, record);
+    if (hasOthers) this.lastJump = { id: idOf(record), reason };
+    if (record.name === RANDOM) return undefined;
     if (!this.jumps.has(record.name)) this.jumps.set(record.name, { over, reason });
-    if (!isRepeated(records, record)) return undefined;
-    if (record.state === "done" && this.places.has(record.order)) this.lastJump = reason;
-    return this.usual.has(over.name) ? reason : undefined;
+    // The next item's own call of the repeated step may have followed a handler with a usual name, such as `log`.
+    const mayBeNext = !record.reopened && [...this.repeats.values()].some(({ name }) => name === record.name);
+    return hasOthers && this.usual.has(over.name) && !mayBeNext ? reason : undefined;
   }
 
   /** The call whose outcome had come last when a record's call was made. */
   private followed(records: Records, record: Shown): Shown | undefined {
-    for (const one of this.byNumber.size ? [] : records.byId.values()) {
-      if (one.inside !== record.inside) continue;
-      this.byNumber.set(one.number, one).set(one.order, one);
-      this.places.add(placeOf(one));
+    if (!this.byNumber.size) {
+      const own = [...records.byId.values()].filter(({ inside }) => inside === record.inside);
+      for (const one of own) this.byNumber.set(one.number, one).set(one.order, one);
+      for (const one of own) {
+        const before = this.followed(records, one);
+        if (before) this.next.add(`${stemOf(one.name)} ${idOf(before)}`);
+      }
     }
     let found: Shown | undefined = record;
     do found = this.byNumber.get(placeOf(found));

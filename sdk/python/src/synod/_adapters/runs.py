@@ -13,7 +13,6 @@ import threading
 from collections import defaultdict
 from typing import Any, NamedTuple
 
-from .._replay import warned
 from .._replay.nodes import node_of
 from .._replay.records import RUN
 from .._replay.run import Run
@@ -76,7 +75,7 @@ class Runs:
             recorded = self._known[start.agent].setdefault(number, (start.node, start.input))
             if is_other:
                 self._displaced.add(Start(start.scope, start.agent, *recorded))
-        if start in self._displaced and warned.is_reopened(self._run._earlier_warnings):
+        if start in self._displaced and self._run.records.is_out_of_turn:
             self._run.abort(StepError(reason_for(f"the runs of `{name:.60}`", "the repeat of a failed step")))
             self._run.check()
         elif start in self._displaced:

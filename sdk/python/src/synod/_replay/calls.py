@@ -22,7 +22,7 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import claims, failures, keys, loops, questions, reruns, results, stale, timeouts, warned
+from . import failures, keys, loops, questions, reruns, results, stale, timeouts
 from .machine import Phase
 from .nodes import owner_key
 from .records import CANCEL, IN_DOUBT, OWN, key_of
@@ -75,8 +75,6 @@ async def _outcome(run: Run, call: Call) -> Fields:
         run.records.has_nodes = True
         run.store(owner_key(call.key), call.node)
     _check_shift(run, call)
-    if call.is_of_thread:
-        claims.note(run, call)
     free_keys(run, call)
     try:
         record = await run.outcome(call)
@@ -97,7 +95,7 @@ async def _outcome(run: Run, call: Call) -> Fields:
         and record.get("input", call.input) != call.input
         and not run.replay.is_adapted
     ):
-        if warned.is_reopened(run._earlier_warnings):
+        if run.records.is_out_of_turn:
             run._note(f"`{call.key.name:.60}` keeps its record, although it now has another input")
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
         run.check()

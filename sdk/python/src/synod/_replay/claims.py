@@ -17,14 +17,9 @@ if TYPE_CHECKING:
 
 
 def note(run: Run, call: Call) -> None:
-    """Record the occurrences of the steps with this name that have read their keys, if there are several, and block."""
-    with run.changed:
-        alike = [one for one in call.scope.calls if one.key[:3] == call.key[:3]]
-    if call.key.occurrence == 1 and len(alike) < 2:
+    """Record the occurrence of a step, unless a record has it already, and block."""
+    if call.input is None or call.key in run.records.by_key or run.records.claims.get(call.key) == call.input:
         return
-    for one in {call, *(one for one in alike if one.key.occurrence == 1)}:
-        has_key, is_known = one.inner and one.inner.has_key_inside, one.key in run.records.by_key
-        if has_key and not is_known and one.input is not None and run.records.claims.get(one.key) != one.input:
-            name = CLAIM + hashlib.sha256(f"{one.key.path} {one.input}".encode()).hexdigest()[:16]
-            run.record(Key("", "step", name, 1), {"result": [one.key, one.input], "seen": 0})
-            run.records.claims[one.key] = one.input
+    name = CLAIM + hashlib.sha256(f"{call.key.path} {call.input}".encode()).hexdigest()[:16]
+    run.record(Key("", "step", name, 1), {"result": [call.key, call.input], "seen": 0})
+    run.records.claims[call.key] = call.input

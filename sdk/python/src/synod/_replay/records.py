@@ -90,6 +90,8 @@ class Records:
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
         self.claims: dict[Key, int] = {}
         """The inputs of the steps that threads have begun."""
+        self.is_out_of_turn = False
+        """Whether the node has reopened a failure that calls had followed."""
         self._has_withdrawals = self.has_nodes = False
         self.versions: dict[str, int] = {}
         """The versions that the task follows, by the names of their steps."""

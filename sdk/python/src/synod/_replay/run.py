@@ -90,6 +90,7 @@ class Run:
         self.changed = threading.Condition()
         """Guards the machine against threads."""
         self._earlier_warnings: list[str] = about.get("warnings", [])
+        self.records.is_out_of_turn = warned.is_reopened(self._earlier_warnings)
         self.is_checked = warned.keep_checks(self._earlier_warnings, is_strict=self.is_strict)
         """Whether a departure from the records is still reported."""
         self.has_branches = False

@@ -8,7 +8,7 @@ A call *jumps* if its record has followed a call that this run has not made, as 
 That alone says nothing, because the other call may be the handler of the failure. These are the signs:
 
 - The run makes the other call later, or makes calls with its name outside of handlers.
-- The call after a jump is new, although the record had another one after it.
+- The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
 - A call has the input of a record that another call has got.
 - After the last record of its name, a further step reads its key, as `pay#3` does.
@@ -16,11 +16,15 @@ That alone says nothing, because the other call may be the handler of the failur
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from .records import Records
     from .steps import Call, Fields, Key
+
+RANDOM = "(random)"
+"""Its shift does harm only if a new step uses the number, and not if it only sets a pause."""
 
 
 class Jump(NamedTuple):
@@ -39,9 +43,14 @@ def _place(record: Fields) -> int:
     return int(min(record.get("place", _number(record)), _number(record) - 1))
 
 
+def _stem(name: str) -> str:
+    """Return what the calls of all items have in common."""
+    return re.split(r"[\W\d_]", name, maxsplit=1)[0]
+
+
 def _is_idle(key: Key) -> bool:
     """Whether any record of this name serves as well as another."""
-    return key.kind == "sleep" or (key.is_bookkeeping and key.name != "(random)")
+    return key.kind == "sleep" or (key.is_bookkeeping and key.name != RANDOM)
 
 
 class Shifts:
@@ -65,9 +74,11 @@ class Shifts:
         self._openers: set[str] = set()
         """The names with which branches begin."""
         self._by_number: dict[int, tuple[Key, Fields]] = {}
-        self._places: set[int] = set()
+        self._next: set[tuple[Key | None, str]] = set()
+        """Each recorded call, with the stems of those that have followed it."""
         self._jumps: dict[str, Jump] = {}
-        self._last_jump: str | None = None
+        self._last_jump: tuple[Key, str] | None = None
+        self._is_out_of_turn = False
         self._older: dict[tuple[str, int | None], str] = {}
         """The names of the older records that calls have got after a repeat; also with an input that was not theirs."""
 
@@ -76,7 +87,7 @@ class Shifts:
             self._has_failed = record.get("state") == "failed" and key.kind != "child"
             newest = self._newest[0] if self._newest else 0
             self._is_behind, self._last_name, self._forked = number < newest, key.name, None
-            if number > newest and (key in self._repeats or not self._is_parallel):
+            if number > newest and (key in self._repeats or (self._is_out_of_turn and not self._is_parallel)):
                 self._newest = number, key
 
     def check(self, records: Records, call: Call, *, has_order: bool) -> str | None:
@@ -89,12 +100,13 @@ class Shifts:
         self._is_parallel |= bool(call.scope.calls)
         self._openers.update((self._forked, key.name) if self._forked else ())
         self._forked = key.name
-        if record.get("reopened") or "tries" in record:
+        if record.get("reopened") or (records.is_out_of_turn and "tries" in record):
             self._repeats[key] = None
+        self._is_out_of_turn = records.is_out_of_turn or bool(self._repeats)
         if not self._has_failed or not _is_repeated(records, key):
             self._usual.add(key.name)
-        if last_jump and not record and not call.scope.calls:
-            return last_jump
+        if last_jump and not record and (last_jump[0], _stem(key.name)) in self._next:
+            return last_jump[1]
         if call.is_adapted or call.node or not (self._newest or self._repeats) or _has_own_input(records, call, record):
             return None
         if has_order and self._is_swapped(records, key, record):
@@ -126,19 +138,21 @@ class Shifts:
         over = None if self._is_parallel and self._is_behind else self._followed(records, key, record)
         if not over or over in self._made or over.name == key.name:
             return None
-        self._jumps.setdefault(key.name, Jump(over, reason))
-        if not _is_repeated(records, key):
+        is_repeated = _is_repeated(records, key)
+        self._last_jump = (key, reason) if is_repeated else None
+        if key.name == RANDOM:
             return None
-        if record.get("state") == "done" and record.get("order") in self._places:
-            self._last_jump = reason
-        return reason if over.name in self._usual else None
+        self._jumps.setdefault(key.name, Jump(over, reason))
+        # The next item's own call of the repeated step may have followed a handler with a usual name, such as `log`.
+        may_be_next = any(one.name == key.name for one in self._repeats) and not record.get("reopened")
+        return reason if is_repeated and over.name in self._usual and not may_be_next else None
 
     def _followed(self, records: Records, key: Key, record: Fields) -> Key | None:
         """Return the call whose outcome had come last when a record's call was made."""
         if not self._by_number:
             own = [one for one in records.by_key.copy().items() if one[0].inside == key.inside]
             self._by_number = {n: one for one in own for n in (one[1].get("number"), one[1].get("order")) if n}
-            self._places = {_place(one[1]) for one in own}
+            self._next = {(self._followed(records, *one), _stem(one[0].name)) for one in own}
         while found := self._by_number.get(_place(record)):
             key, record = found
             if not _is_idle(key):
