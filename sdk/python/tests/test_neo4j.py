@@ -94,6 +94,10 @@ def test_a_deletion_meets_a_relationship_that_is_written_at_the_same_time(
     assert list(writer.read()) == newer
 
 
+def preceding(writer: Writer) -> list[Any]:
+    return writer.transaction(lambda tx: tx.run(_graph.PRECEDING, source=_graph.PRECEDENCE).data())
+
+
 def test_a_slow_batch_does_not_starve_next_to_a_fast_writer(
     driver: neo4j.Driver, writer: Writer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -122,13 +126,13 @@ def test_a_slow_batch_does_not_starve_next_to_a_fast_writer(
         finally:
             is_done.set()
         fast.result()
-    assert (set(next(writer.read())["properties"]), writer.position(_graph.PRECEDENCE)) == ({"fast", "slow"}, None)
+    assert (set(next(writer.read())["properties"]), preceding(writer)) == ({"fast", "slow"}, [])
 
 
 def test_a_writer_that_has_died_with_precedence_holds_up_no_other(writer: Writer) -> None:
     writer.transaction(lambda tx: tx.run(_graph.PRECEDE, source=_graph.PRECEDENCE, batch="dead").consume())
     writer.write([node := {"label": "File", "id": "a"}])
-    assert (list(writer.read()), writer.position(_graph.PRECEDENCE)) == ([node], None)
+    assert (list(writer.read()), preceding(writer)) == ([node], [])
 
 
 def test_nodes_can_be_replaced_with_all_relationships_between_them(writer: Writer) -> None:

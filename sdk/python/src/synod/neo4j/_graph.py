@@ -38,7 +38,7 @@ PAUSE_MAX = 0.5
 STARVING = 3.0
 """After conflicts for so many seconds, a batch makes other writers wait. A large one would lose to each small one."""
 PRECEDENCE = "precedence of a writer"
-"""The source of the cursor whose position names that batch."""
+"""The source of the cursor that names that batch."""
 
 LOCK = (
     "UNWIND $ids AS id MERGE (n:`{}` {{id: id}}) ON CREATE SET n.synod_versions = '{{}}' "
@@ -78,8 +78,9 @@ ALL_BETWEEN = (
 
 CONSTRAINT = "CREATE CONSTRAINT IF NOT EXISTS FOR (n:`{}`) REQUIRE n.{} IS UNIQUE"
 TURN = "MERGE (c:SynodCursor {source: $source}) SET c.turns = coalesce(c.turns, 0) + 1"
-PRECEDE = "MERGE (c:SynodCursor {source: $source}) SET c.position = $batch"
-YIELD = "MATCH (c:SynodCursor {source: $source}) WHERE c.position = $batch DELETE c"
+PRECEDE = "MERGE (c:SynodCursor {source: $source}) SET c.batch = $batch"
+PRECEDING = "MATCH (c:SynodCursor {source: $source}) RETURN c.batch AS batch"
+YIELD = "MATCH (c:SynodCursor {source: $source}) WHERE c.batch = $batch DELETE c"
 
 
 class Move(NamedTuple):
@@ -163,7 +164,7 @@ class Writer:
                 since = time.monotonic()
 
         def work(tx: Transaction) -> None:
-            if _position(tx, PRECEDENCE) not in (None, batch):
+            if any(row["batch"] != batch for row in tx.run(PRECEDING, source=PRECEDENCE).data()):
                 raise _ConflictError("another writer goes first")
             # Without a constraint, two transactions could create the same node; so they take turns.
             for label in shared:
