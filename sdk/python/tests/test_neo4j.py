@@ -205,7 +205,7 @@ def test_nodes_are_locked_before_they_are_read(writer: Writer, monkeypatch: pyte
     monkeypatch.setattr(neo4j.Transaction, "run", recorded)
     writer.write([between])
     locks = [n for n, statement in enumerate(statements) if "MERGE" in statement and "SET n.synod_turns" in statement]
-    reads = [n for n, statement in enumerate(statements) if "RETURN" in statement and "Cursor" not in statement]
+    reads = [n for n, statement in enumerate(statements) if "RETURN" in statement and statement != _graph.PRECEDING]
     assert len(locks) == 2
     assert max(locks) < min(reads)
 

@@ -281,7 +281,7 @@ def test_no_item_gets_the_records_of_another_one(
     assert len(calls) == len(set(calls))
     if failing in ("check 0", "check 2", "pay 2") and not is_parallel:
         assert state == "dead"
-        assert (strict and end == "reports") or "each other's records" in client.queue.show(task).history[-1].reason
+        assert (strict and end == "reports") or "each other's records" in " ".join(client.queue.why(task).because)
     elif not (strict and end == "reports"):
         assert (state, len(calls)) == ("done", 15)
 
