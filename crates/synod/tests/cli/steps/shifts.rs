@@ -47,7 +47,10 @@ fn a_shifted_loop_stops_in_rust() {
             let mut faults = faults.lock().unwrap();
             match faults.iter().position(|fault| *fault == what) {
                 Some(at) => Err(Failure::new(format!("{} is busy", faults.remove(at)))),
-                None => Ok(calls.lock().unwrap().push(what)),
+                None => {
+                    calls.lock().unwrap().push(what);
+                    Ok(())
+                }
             }
         };
         let function = |run: Run| async move {
