@@ -228,6 +228,31 @@ def test_a_timeout_stays_one(client: Client, world: World, how: str) -> None:
     assert (state, world) == ("done", ["slow", "fallback", "last", "last"])
 
 
+def test_the_next_try_of_a_step_gets_the_timeouts_inside_of_it_again(client: Client) -> None:
+    world = list[str]()
+
+    async def slow() -> None:
+        world.append("slow")
+        await asyncio.Event().wait()
+
+    def last() -> None:
+        world.append("last")
+        assert world.count("last") > 1
+
+    async def handle(task: AsyncTask) -> None:
+        async def order() -> None:
+            try:
+                await asyncio.wait_for(task.step("slow", slow), 0.5)
+            except asyncio.TimeoutError:
+                await task.step("fallback", world.append, "fallback")
+            await task.step("last", last)
+
+        await task.with_options(retries=1, backoff=0).step("order", order)
+
+    state = run(client, handle, strict=True).state
+    assert (state, world.count("slow") <= 1, world[-3:]) == ("done", True, ["fallback", "last", "last"])
+
+
 @pytest.mark.parametrize("mistake", ["lock", "timeout", "receive"])
 def test_a_wait_that_cannot_work_is_reported(client: Client, mistake: str) -> None:
     async def handle(task: AsyncTask) -> None:

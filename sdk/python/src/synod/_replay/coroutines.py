@@ -199,6 +199,9 @@ class OrderedRun(Run):
         try:
             if reply := await self.write(lambda: self.send_step(fields)):
                 scope.seen = reply["order"]
+                # The next try of a step around it may come in this run.
+                own = {"kind": "step", "state": "failed", "order": scope.seen, "began": 0, "ended": fields["took_ms"]}
+                self.records.add(withdrawal_of(call.key), {**fields, **own})
                 for later in scope.calls.keys() - before:
                     later.seen = scope.seen
         except SynodError as error:

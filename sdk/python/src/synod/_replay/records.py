@@ -114,7 +114,6 @@ class Records:
         unmarked: list[Key] = []
         for record in _reopened(earlier):
             self.add(key := key_of(record), record)
-            self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
             self.has_nodes |= key.name.startswith(NODE)
             if not key.is_bookkeeping and not (record.get("reopened") and key.kind == "step"):
                 self._unclaimed[key.inside][key] = record
@@ -144,6 +143,7 @@ class Records:
 
     def add(self, key: Key, record: Fields) -> None:
         self.by_key[key] = record
+        self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
         self.highest = max(self.highest, record.get("order", 0))
         if (self.by_order or key.kind == "hold") and (order := record.get("number" if "child" in record else "order")):
             self.by_order[order] = key
