@@ -8,8 +8,15 @@ pub const REPLACED: &str = "a retry above it has put a new task in its place";
 pub const PASSED: &str = "has gone on after its failure";
 /// Words of the reason for which a worker has stopped a loop.
 pub const SHIFTED: &str = "would get each other's records";
+/// Words of the reason for which a worker has stopped a run whose repeated step has changed what a later effect should be.
+pub const OUTDATED: &str = "has had its effect before the repeat of";
+/// The warning from which workers learn that they may go on after that.
+pub const KEPT: &str = "an operator has kept results that a repeated step has outdated";
 /// Words of a worker's warning about a step that may have had its effect.
 pub const LOST_ANSWER: &str = "may have lost only its answer";
+
+/// From this `restarts` on, a reopened failure stands for a result that an operator has forgotten.
+pub const FORGOTTEN: u64 = 1 << 31;
 
 /// The path of a step, such as `agent#1/tool#2`, which the steps inside of it send as `inside`.
 pub fn path(inside: Option<&str>, name: &str, occurrence: u64) -> String {
@@ -43,6 +50,19 @@ pub fn checksum(text: &str) -> u32 {
 pub fn series(name: &str) -> String {
     let words = name.split(|letter: char| !letter.is_alphanumeric());
     words.map(|word| if word.contains(char::is_numeric) { "0" } else { word }).collect::<Vec<_>>().join(" ")
+}
+
+/// What the steps of one item have in common: the words of their names that contain digits.
+pub fn item(name: &str) -> String {
+    let words = name.split(|letter: char| !letter.is_alphanumeric());
+    words.filter(|word| word.contains(char::is_numeric)).collect::<Vec<_>>().join(" ")
+}
+
+/// Why a run does not go on: it would take a recorded effect for another one. `how` says what differs now.
+pub fn outdated(task: u64, name: &str, repeated: &str, how: &str) -> String {
+    format!(
+        "`{name:.60}` {OUTDATED} `{repeated:.60}`, and {how}; `synod queue steps {task}` shows what has succeeded, so correct the difference by hand or in a new task; `synod queue retry {task} --keep` goes on with all old results; in the code, raise the errors of a batch before any step that depends on its other items"
+    )
 }
 
 /// Why a loop does not go on: after the repeat of a step, the calls with this name are not those that were recorded.

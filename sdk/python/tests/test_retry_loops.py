@@ -154,7 +154,8 @@ def test_no_payment_is_made_with_what_another_item_has_got(client: Client, form:
 
 
 @both
-def test_pages_that_raise_their_errors_go_on(client: Client, form: Form) -> None:
+@pytest.mark.parametrize("has_opener", [False, True])
+def test_pages_that_raise_their_errors_go_on(client: Client, form: Form, has_opener: bool) -> None:
     faults, paid = {1}, list[int]()
 
     def pay(task: Any, item: int) -> None:
@@ -166,7 +167,8 @@ def test_pages_that_raise_their_errors_go_on(client: Client, form: Form) -> None
     async def handle(task: Any, wait: Any) -> None:
         for page in range(3):
             errors = list[OSError]()
-            for item in await wait(task.step("page", list, range(3 * page, 3 * page + 3))):
+            items = range(3 * page, 3 * page + 3)
+            for item in await wait(task.step("page", list, items)) if has_opener else items:
                 try:
                     await wait(task.step("pay", lambda item=item: pay(task, item)))
                 except OSError as error:

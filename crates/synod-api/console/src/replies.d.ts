@@ -740,6 +740,7 @@ export interface QueueStepsStep {
   bookkeeping: boolean;
   restarts?: number;
   place?: number;
+  keyed: boolean;
   result_base64?: string;
   result_redacted?: boolean;
 }
@@ -1102,6 +1103,7 @@ export interface QueueStep {
   settled?: QueueFinishUsage;
   discard?: number[];
   in_doubt?: boolean;
+  keyed?: boolean;
 }
 
 export interface QueueSuspend {

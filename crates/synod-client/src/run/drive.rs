@@ -190,6 +190,11 @@ impl Run {
         }
         if result.is_ok() {
             self.note_lost_answer();
+            if let Some((name, repeated)) = self.with(|it| it.replay.displaced()) {
+                let text =
+                    synod_values::steps::outdated(self.task.task, &name, &repeated, "is not called any more");
+                self.with(|state| _ = state.ending.get_or_insert(Ending::Failure(Failure::fatal(text))));
+            }
         }
         match (self.with(|state| state.ending.clone()), result) {
             // The node ends such a task as cancelled.
@@ -222,6 +227,7 @@ impl Run {
             state.skipped = grant["emitted"].as_u64().unwrap_or(0);
             state.replay.is_out_of_turn =
                 about.warnings.iter().any(|it| it.contains(synod_values::steps::REOPENED));
+            state.replay.is_kept = about.warnings.iter().any(|it| it == synod_values::steps::KEPT);
             state.replay.is_checked = match self.options.is_strict {
                 true => !state.replay.is_out_of_turn,
                 false => about.warnings.iter().all(|it| it.contains(synod_values::steps::LOST_ANSWER)),

@@ -13,7 +13,7 @@ use crate::verbs::queue::full::{Step, StepsStep};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 use std::panic::Location;
-use synod_values::steps::series;
+use synod_values::steps::{item, series};
 
 const NEW_KEY: &str = "with a new idempotency key";
 const NAMES: &str = "if it is a new call, give it a name of its own";
@@ -78,10 +78,14 @@ pub struct Misses {
     by_name: HashMap<String, Miss>,
     /// For each name, the site and the place of its newest call, unless that was refused.
     calls: HashMap<String, (Site, u64)>,
+    /// For each name, the place of its first call.
+    firsts: HashMap<String, u64>,
     /// The names of the steps that return amounts or ids.
     counting: HashSet<String>,
     /// For each site and series of names, the first call that has met the cancel.
     cancelled_items: HashMap<(Site, String), Item>,
+    /// The call that has begun the newest item before the cancel, and the numbers in the name of the newest call.
+    opener: (Option<Item>, String),
     /// The calls that have spawned the children that are not gathered yet.
     spawns: HashMap<u64, Item>,
     /// Whether a compensation has ended well.
@@ -94,6 +98,12 @@ impl Misses {
     /// A step that was refused has nothing to repeat, whatever fails after it.
     pub fn note_refusal(&mut self, name: &str) {
         self.calls.remove(name);
+    }
+
+    /// A step that came before the missed one belongs to its round, although it has a name such as `refund 7`.
+    fn is_compensation(&self, call: &Call, missed: &str) -> bool {
+        let first = |name| self.firsts.get(name);
+        doubts::is_undo(&call.key.name) && (call.must_end || first(&*call.key.name) > first(missed))
     }
 
     fn note_cancelled(&mut self, item: Item) {
@@ -114,6 +124,7 @@ impl Misses {
 
     /// The one that a step repeats, or whose round it begins again.
     pub fn take(&mut self, call: &Call, site: Site) -> Option<Miss> {
+        self.firsts.entry(call.key.name.clone()).or_insert(call.place);
         let previous = self.calls.insert(call.key.name.clone(), (site, call.place));
         self.by_name.remove(&call.key.name).or_else(|| {
             let (_, place) = previous.filter(|(other, _)| *other == site)?;
@@ -157,8 +168,13 @@ impl Run {
         let name = &call.key.name;
         let is_counting = self.with(|state| {
             let misses = state.replay.misses(&call.key.inside);
-            misses.by_name.retain(|missed, miss| miss.is_cancel() || !doubts::settles(name, missed));
-            misses.has_undone |= doubts::is_undo(name);
+            let mut left = std::mem::take(&mut misses.by_name);
+            misses.has_undone |= left.keys().any(|missed| misses.is_compensation(call, missed));
+            left.retain(|missed, miss| {
+                let may_settle = !doubts::is_undo(name) || misses.is_compensation(call, missed);
+                miss.is_cancel() || !(may_settle && doubts::settles(name, missed))
+            });
+            misses.by_name = left;
             if doubts::shows_refusal(result) && !misses.counting.contains(name) {
                 misses.note_refusal(name);
             }
@@ -173,11 +189,20 @@ impl Run {
     /// Gives the cancel to the rest of a batch too, which is no compensation.
     pub(super) fn check_item(&self, call: &mut Call) {
         self.with(|State { replay, .. }| {
-            if replay.cancel.is_none() || call.must_end || replay.has_begun(&call.key) {
+            let Some(own) = Item::of(call) else { return };
+            let has_cancel = replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
+            let (is_alone, is_open) = (replay.is_idle(&call.key.inside), !replay.has_begun(&call.key));
+            let misses = replay.misses(&call.key.inside);
+            if !has_cancel {
+                let is_next = misses.opener.1 != item(&own.name);
+                misses.opener.1 = item(&own.name);
+                misses.opener.0 = (is_next && is_alone).then_some(own).or(misses.opener.0.take());
                 return;
             }
-            let items = &replay.misses(&call.key.inside).cancelled_items;
-            let first = Item::of(call).and_then(|own| items.get(&own.batch()));
+            let opener = misses.opener.0.as_ref();
+            let opener = opener.filter(|it| it.batch() == own.batch() && call.key.occurrence == 1);
+            let first =
+                misses.cancelled_items.get(&own.batch()).or(opener).filter(|_| is_open && !call.must_end);
             if let Some(first) = first.filter(|first| first.name != call.key.name) {
                 (call.seen, call.is_shielded) = (first.seen, false);
             }

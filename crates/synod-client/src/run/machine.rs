@@ -154,6 +154,8 @@ pub struct Replay {
     pub is_checked: bool,
     /// Whether the node has reopened a failure that calls had followed.
     pub is_out_of_turn: bool,
+    /// Whether an operator has accepted the results that a repeat has outdated.
+    pub is_kept: bool,
     /// For each scope, the records of earlier runs that no call has asked for, by number.
     unclaimed: HashMap<Option<String>, BTreeMap<u64, Key>>,
     /// The paths of the steps in which earlier runs have recorded calls.
@@ -306,6 +308,16 @@ impl Replay {
         let is_ahead = |key: &Key| key.inside == *inside && count(key) < Some(key.occurrence);
         self.unclaimed(inside).is_some()
             || self.records.iter().any(|(key, it)| it.state == "failed" && is_ahead(key))
+    }
+
+    /// Whether no call of a scope is open.
+    pub fn is_idle(&self, inside: &Option<String>) -> bool {
+        self.scopes.get(inside).is_none_or(|scope| scope.open == 0)
+    }
+
+    /// A recorded effect that a function which has returned has left out because of a repeat, and that repeat.
+    pub fn displaced(&mut self) -> Option<(String, String)> {
+        self.scopes.get_mut(&None).filter(|_| !self.is_kept)?.shifts.displaced(&self.records)
     }
 
     /// Notes a call that is about to open. Returns the reason if the records of a loop are shifted.

@@ -13,7 +13,7 @@
 //! - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 //! - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
 //! - A call has the input of a record that another call has got.
-//! - After the last record of its name, a further step reads its key, as `pay#3` does.
+//! - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 
 use super::machine::{Call, Key};
 use crate::verbs::queue::full::StepsStep;
@@ -47,6 +47,11 @@ pub struct Shifts {
     /// The names that it has called, except for those that only handle failures.
     usual: HashSet<String>,
     repeats: HashSet<Key>,
+    /// Those that had failed, the oldest first. An operator has asked for the others.
+    mended: Vec<Key>,
+    /// The position of the first call with each name, and of the last one with each stem.
+    firsts: HashMap<String, usize>,
+    lasts: HashMap<String, usize>,
     /// Its newest outcome. With branches only repeats count, because the others come in any order.
     newest: Option<(u64, Key)>,
     /// Whether its last outcome is older than that.
@@ -122,7 +127,10 @@ impl Shifts {
         self.is_parallel |= !is_alone;
         if record.is_some_and(|it| it.reopened || self.is_out_of_turn && it.tries.is_some()) {
             self.repeats.insert(key.clone());
+            self.mended.extend(record.filter(|it| it.restarts < Some(steps::FORGOTTEN)).map(|_| key.clone()));
         }
+        let first = *self.firsts.entry(name.clone()).or_insert(self.made.len());
+        self.lasts.insert(stem(key), self.made.len());
         if !self.has_failed || !is_repeated(records, key) {
             self.usual.insert(name.clone());
         }
@@ -146,13 +154,35 @@ impl Shifts {
         if let Some(reason) = reason.or_else(|| Some(self.jumps.get(name).filter(is_made)?.reason.clone())) {
             return Some(Shift::Now(reason));
         }
-        let Some(record) = record else { return older(None).filter(|_| self.is_behind).map(Shift::AtKey) };
+        let Some(record) = record else {
+            let is_later = || self.mended.iter().any(|it| self.lasts.get(&stem(it)) < Some(&first));
+            return older(None).filter(|_| self.is_behind && is_later()).map(Shift::AtKey);
+        };
         let (_, after) = self.newest.as_ref().filter(|(newest, _)| number(record) < *newest)?;
         let reason = steps::shifted(name, &after.name, after.occurrence);
         for input in [None, record.input.filter(|_| is_other)] {
             self.older.entry((name.clone(), input)).or_insert_with(|| reason.clone());
         }
         if self.is_parallel && self.is_behind { None } else { self.take_older(records, key, record, reason) }
+    }
+
+    /// The names of an item with a key that has dropped out since a repeat has added one like it, and of that repeat.
+    pub fn displaced(&mut self, records: &Records) -> Option<(String, String)> {
+        let repeat = self.mended.first()?.clone();
+        let since = self.mended.iter().filter_map(|it| records.get(it)?.order).min();
+        let is_added = |key: &&Key| records.get(key).is_some_and(|it| it.keyed && it.order >= since);
+        let added: HashSet<_> = self.made.iter().filter(is_added).map(|it| steps::series(&it.name)).collect();
+        let mut left: Vec<_> =
+            records.iter().filter(|(key, it)| it.keyed && !self.made.contains(key)).collect();
+        left.retain(|(key, _)| key.inside == repeat.inside && key.name.contains(char::is_numeric));
+        left.sort_by_key(|it| it.1.order);
+        let (key, _) = left.into_iter().find(|(key, record)| {
+            let over = self.followed(records, record).filter(|_| added.contains(&steps::series(&key.name)));
+            over.is_some_and(|it| {
+                self.made.contains(&it) && records.get(&it).is_some_and(|it| it.order < record.order)
+            })
+        })?;
+        Some((key.name.clone(), repeat.name))
     }
 
     /// Whether a branch of a pool would get the record of another one.

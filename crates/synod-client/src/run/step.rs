@@ -194,7 +194,13 @@ impl Run {
                 };
                 let mut record = match INSIDE.scope(call.key.path(), one).await {
                     Ok(Ok(result)) => {
-                        queue::Step { result: Some(result), release: options.release, ..Default::default() }
+                        let keyed = has_read_key.load(Ordering::Relaxed);
+                        queue::Step {
+                            result: Some(result),
+                            release: options.release,
+                            keyed,
+                            ..Default::default()
+                        }
                     }
                     Ok(Err(error)) => {
                         return self
@@ -333,7 +339,7 @@ impl Run {
         let result = step.result.clone().unwrap_or_default();
         let reply = self.space.record_step(step.json(), "json", result.to_string().into_bytes()).await?;
         let state = if step.failed { "failed" } else { "done" }.into();
-        let mut record = StepsStep { state, order: reply.order, ..key.record() };
+        let mut record = StepsStep { state, order: reply.order, keyed: step.keyed, ..key.record() };
         record.result.value = result;
         self.with(|State { replay, .. }| {
             reply.stop.iter().for_each(|_| replay.enter(Phase::Stopping));

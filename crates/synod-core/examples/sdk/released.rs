@@ -28,7 +28,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     (
         "queue",
         "Step",
-        "inside seen input form failed causes retry_ms last strict release settled discard in_doubt",
+        "inside seen input form failed causes retry_ms last strict release settled discard in_doubt keyed",
     ),
     ("queue", "Suspend", "ordered stay"),
     ("queue", "Steps", "all inside since news wait_ms transcript"),
@@ -49,7 +49,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     (
         "queue",
         "StepsStep",
-        "number order input inside form tries reopened hold_fence title bookkeeping restarts place",
+        "number order input inside form tries reopened hold_fence title bookkeeping restarts place keyed",
     ),
     ("queue", "StepsReply", "warnings cancel_grace_ms waiting transcript"),
     ("queue", "TreeTask", "gathers warnings"),

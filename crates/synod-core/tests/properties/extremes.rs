@@ -95,6 +95,7 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
     let (occurrence, for_ms) = (Some(n(1) as u32), Some(n(2)));
     queue(queue::Command::Step(queue::Step {
         in_doubt: false,
+        keyed: true,
         task,
         fence,
         name: "s",

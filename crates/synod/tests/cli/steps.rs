@@ -1,5 +1,6 @@
 //! Durable steps from the command line and from Rust, with killed workers and nodes.
 
+mod batches;
 mod cancels;
 mod keys;
 mod loops;

@@ -76,6 +76,16 @@ export interface Made {
   site: Error;
 }
 
+/** A step or a spawn that may belong to a batch. */
+export interface Item {
+  call: Call;
+  site: Error;
+}
+
+/** What the same step of all items has in common. Their names differ in the words with digits. */
+export const seriesOf = ({ name }: { name: string }): string =>
+  name.replace(/[\p{L}\d]+/gu, (word) => (/\d/.test(word) ? "0" : word));
+
 /** Code whose calls are counted together: the handler, or one try of a step. */
 export class Scope {
   /** For each kind and name, all occurrences up to this one are taken. */
@@ -87,7 +97,11 @@ export class Scope {
   /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
   readonly unhandled = new Set<number>();
   /** For each batch, the first item that has got the cancel. */
-  readonly cancelledItems = new Map<string, { call: Call; site: Error }>();
+  readonly cancelledItems = new Map<string, Item>();
+  /** The call that has begun the newest item before the cancel. */
+  opener: Item | undefined;
+  /** The words with digits in the name of its newest such call. */
+  numbers = "";
   shifts?: Shifts;
   /** By the names and digests of their steps. */
   readonly misses = new Map<string, Miss>();

@@ -56,6 +56,9 @@ export class Checks {
     // The node has reopened a failure that calls had followed. No replay can follow all records then.
     const isReopened = warnings.some((one) => one.includes("is tried again, although"));
     this.run.replay.records.isOutOfTurn = isReopened;
+    this.run.replay.records.isKept = warnings.includes(
+      "an operator has kept results that a repeated step has outdated",
+    );
     this.areOn = !isReopened && (Boolean(terms.strict) || !warning || HARMLESS.test(warning));
     if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
   }
@@ -251,6 +254,8 @@ export class Checks {
           );
     }
     this.noteLostAnswers();
+    const displaced = replay.root.shifts?.displaced(task.id, replay.records);
+    if (displaced) this.run.abort(new FatalError(displaced));
     const hold = [...replay.waits].find(
       ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,
     );

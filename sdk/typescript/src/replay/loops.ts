@@ -7,7 +7,7 @@
 import { type FailedError, FatalError, Refusal, SynodError, TaskCancelled, WithdrawnError } from "../errors.js";
 import { chain, verdict } from "../values/providers.js";
 import type { StepsStep } from "../verbs/queue.js";
-import type { Call, Miss, Scope } from "./call.js";
+import { type Call, type Item, type Miss, type Scope, seriesOf } from "./call.js";
 import { isAmount, isRefusal, isUndo, maySettle, settles, showsDoubt, showsRefusal } from "./doubts.js";
 import type { Described } from "./failures.js";
 import type { Shown } from "./records.js";
@@ -111,22 +111,30 @@ function isSameSite(one: Error, other: Error): boolean {
 /** A call with another digest is a new one. */
 const labelOf = ({ name }: Call, { digest }: StepOptions): string => JSON.stringify([name, digest]);
 
-/** The label under which the items of a batch share a cancel. Their names differ in the words with digits. */
-const batchOf = ({ name }: Call): string => name.replace(/[\p{L}\d]+/gu, (word) => (/\d/.test(word) ? "0" : word));
-
 const spawnSites = new WeakMap<Call, Error>();
 
 /** Takes the error that a step, a spawn or the wait for its child has got. */
 export function noteItem(call: Call, error: unknown, site = spawnSites.get(call)): void {
   const { cancelledItems } = call.scope;
-  if (error instanceof TaskCancelled && site && !cancelledItems.has(batchOf(call)))
-    cancelledItems.set(batchOf(call), { call, site });
+  if (error instanceof TaskCancelled && site && !cancelledItems.has(seriesOf(call)))
+    cancelledItems.set(seriesOf(call), { call, site });
 }
 
 /** Gives the cancel to the rest of a batch too, which is no compensation. True if this call belongs to it. */
-function checkItem(call: Call, site: Error): boolean {
-  const item = call.scope.cancelledItems.size ? call.scope.cancelledItems.get(batchOf(call)) : undefined;
-  if (!item || item.call.name === call.name || call.mustEnd || !isSameSite(site, item.site)) return false;
+function checkItem({ terms, replay: { records } }: Run, call: Call, site: Error): boolean {
+  const { scope, name } = call;
+  if (call.seen < (records.cancel?.order ?? Infinity)) {
+    const numbers = terms.cancelGraceMs && name.match(/[\p{L}\d]*\d[\p{L}\d]*/gu)?.join(" ");
+    if (numbers && numbers !== scope.numbers && !scope.calls.size) scope.opener = { call, site };
+    scope.numbers = numbers || scope.numbers;
+    return false;
+  }
+  const isSame = (one?: Item) =>
+    one && one.call.name !== name && seriesOf(one.call) === seriesOf(call) && isSameSite(site, one.site);
+  const item = [scope.cancelledItems.get(seriesOf(call)), call.occurrence === 1 ? scope.opener : undefined].find(
+    isSame,
+  );
+  if (!item || call.mustEnd || records.byId.has(call.id)) return false;
   [call.seen, call.isShielded] = [item.call.seen, false];
   return true;
 }
@@ -136,7 +144,7 @@ export function checkChild(run: Run, call: Call): void {
   if (!run.terms.cancelGraceMs || !/\d/.test(call.name)) return;
   const site = here();
   spawnSites.set(call, site);
-  if (!run.replay.records.byId.has(call.id)) checkItem(call, site);
+  checkItem(run, call, site);
 }
 
 /** Takes the error that a step of the handler has thrown, with its record if it has one. Without a key, it may still begin a round again. */
@@ -168,11 +176,21 @@ export function noteMiss(
 export const lostAnswer = (step: { name: string }): string =>
   `${shown(step)} may have lost only its answer; check whether it had its effect`;
 
+/** A step that was called before the missed one belongs to its round, although it has a name such as `refund 7`. */
+function mayCompensate({ name, occurrence, mustEnd, scope }: Call, { call }: Miss): boolean {
+  if (!isUndo(name) || occurrence === 1 || mustEnd) return isUndo(name);
+  const names = [...scope.counts.keys()];
+  return names.indexOf(`step ${call.name}`) < names.indexOf(`step ${name}`);
+}
+
 export function noteResult(call: Call, terms: StepOptions, result: unknown): void {
   const { name, scope } = call;
-  scope.hasUndone ||= scope.misses.size > 0 && isUndo(name);
-  for (const [label, { error, call: missed }] of scope.misses.size && maySettle(name) ? scope.misses : [])
-    if (!(error instanceof TaskCancelled) && settles(name, missed.name)) scope.misses.delete(label);
+  for (const [label, miss] of scope.misses.size && maySettle(name) ? scope.misses : []) {
+    const undoes = mayCompensate(call, miss);
+    scope.hasUndone ||= undoes;
+    if (!(miss.error instanceof TaskCancelled) && (undoes || !isUndo(name)) && settles(name, miss.call.name))
+      scope.misses.delete(label);
+  }
   if (isAmount(result)) scope.counting.add(name);
   else if (!scope.counting.has(name) && showsDoubt(result))
     scope.misses.set(labelOf(call, terms), { call, error: undefined, code: "", isFalse: result === false });
@@ -189,8 +207,7 @@ export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOption
   if (made.set(label, { seen: call.seen, site }).size > MADE_MAX) made.delete(made.keys().next().value!);
   misses.delete(label);
   call.scope.newestMiss = undefined;
-  if (run.replay.records.byId.has(call.id)) return;
-  if (!own && checkItem(call, site)) return;
+  if ((!own && checkItem(run, call, site)) || run.replay.records.byId.has(call.id)) return;
   if (own?.error instanceof TaskCancelled) {
     const again = `${shown(call)} is called again after its cancel`;
     if (call.mustEnd || own.code !== String(body)) return;
@@ -202,12 +219,13 @@ export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOption
     run.checks.note(`${again}, and gets it again; let \`TaskCancelled\` pass, and make a compensation \`shielded\``);
   } else if (own?.isUnclear) stop(run, call, own);
   else if (own) stopAtKey(run, call, () => own);
-  else if (!previous || call.mustEnd || isUndo(call.name)) return;
-  else if (newestMiss && isRetrying(site)) stop(run, call, newestMiss);
+  else if (!previous || call.mustEnd) return;
+  else if (newestMiss && isRetrying(site) && !mayCompensate(call, newestMiss)) stop(run, call, newestMiss);
   else if (misses.size && (isSameSite(site, previous.site) || isRetrying(site)))
     stopAtKey(run, call, () =>
       [...misses.values()].findLast(
-        (one) => one.call.seen > previous.seen && (hasFailed(one) || !(one.error || one.isFalse)),
+        (one) =>
+          one.call.seen > previous.seen && (hasFailed(one) || !(one.error || one.isFalse)) && !mayCompensate(call, one),
       ),
     );
 }

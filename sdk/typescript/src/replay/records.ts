@@ -66,6 +66,8 @@ export class Records {
   cancel?: Shown;
   /** Whether the node has reopened a failure that calls had followed. */
   isOutOfTurn = false;
+  /** Whether an operator has accepted the results that a repeat has outdated. */
+  isKept = false;
   highest = 0;
   /** The newest outcome of earlier runs. */
   resumedAt = 0;

@@ -11,13 +11,17 @@
 // - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 // - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
 // - A call has the input of a record that another call has got.
-// - After the last record of its name, a further step reads its key, as `pay#3` does.
+// - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
+//
+// With names of their own, items keep their records. Still, a repeat can take the place of one that has used its key.
 
-import { type Call, type Identity, idOf, isBookkeeping, isByInput } from "./call.js";
+import { type Call, type Identity, idOf, isBookkeeping, isByInput, seriesOf } from "./call.js";
 import { OWN, type Records, type Shown } from "./records.js";
 
 /** Its shift does harm only if a new step uses the number, and not if it only sets a pause. */
 const RANDOM = "(random)";
+/** From this `restarts` on, a reopened failure stands for a result that an operator has forgotten. */
+const FORGOTTEN = 2 ** 31;
 
 /** A call has got a record out of turn. */
 interface Jump {
@@ -46,6 +50,11 @@ export class Shifts {
   /** The names that it has called, except for those that only handle failures. */
   private readonly usual = new Set<string>();
   private readonly repeats = new Map<string, Identity>();
+  /** Those that had failed, the oldest first. An operator has asked for the others. */
+  private readonly mended: Identity[] = [];
+  /** The position of the first call with each name, and of the last one with each stem. */
+  private readonly firsts = new Map<string, number>();
+  private readonly lasts = new Map<string, number>();
   /** Its newest outcome. With branches only repeats count, because the others come in any order. */
   private newest?: { order: number; call: Identity };
   /** Whether its last outcome is older than that. */
@@ -86,6 +95,9 @@ export class Shifts {
     if (this.forked) this.openers.add(this.forked).add(name);
     this.forked = name;
     if (record?.reopened || (records.isOutOfTurn && record?.tries)) this.repeats.set(id, call);
+    if (this.repeats.has(id) && (record?.restarts ?? 0) < FORGOTTEN) this.mended.push(call);
+    if (!this.firsts.has(name)) this.firsts.set(name, this.made.size);
+    this.lasts.set(stemOf(name), this.made.size);
     this.isOutOfTurn = records.isOutOfTurn || this.repeats.size > 0;
     if (!this.hasFailed || !isRepeated(records, call)) this.usual.add(name);
     if (lastJump && !record && this.next.has(`${stemOf(name)} ${lastJump.id}`)) return lastJump.reason;
@@ -99,12 +111,30 @@ export class Shifts {
     if (isOther && this.older.has(`${input} ${name}`)) return this.older.get(`${input} ${name}`);
     const [jump, older] = [this.jumps.get(name), this.older.get(` ${name}`)];
     if (jump && this.made.has(idOf(jump.over)) && this.usual.has(jump.over.name)) return jump.reason;
-    if (!record && this.isBehind && older) this.atKey.set(id, older);
+    const isEarlier = (one: Identity): boolean => this.lasts.get(stemOf(one.name))! < this.firsts.get(name)!;
+    if (!record && this.isBehind && older && this.mended.some(isEarlier)) this.atKey.set(id, older);
     if (!record || numberOf(record) >= this.newest.order) return undefined;
     const reason = reasonFor(name, this.newest.call);
     if (isOther) this.older.set(`${record.input} ${name}`, reason);
     this.older.set(` ${name}`, older ?? reason);
     return this.isParallel && this.isBehind ? undefined : this.takeOlder(records, record, reason);
+  }
+
+  /** The reason, if the handler has ended without an item that a repeat has replaced, as under a cap. */
+  displaced(task: number, records: Records): string | undefined {
+    if (!this.mended.length || records.isKept) return undefined;
+    const since = this.mended.reduce((min, one) => Math.min(min, records.byId.get(idOf(one))?.order ?? min), Infinity);
+    const keyed = [...records.byId.values()].filter(({ keyed, inside }) => keyed && !inside);
+    const added = new Set(keyed.filter((one) => this.made.has(idOf(one)) && one.order! >= since).map(seriesOf));
+    const left = keyed.findLast((one) => {
+      const isLeft = !this.made.has(idOf(one)) && /\d/.test(one.name) && added.has(seriesOf(one));
+      const over = isLeft && this.followed(records, one);
+      return over && this.made.has(idOf(over)) && records.byId.get(idOf(over))!.order! < one.order!;
+    });
+    return (
+      left &&
+      `\`${left.name.slice(0, 60)}\` has had its effect before the repeat of \`${this.mended[0]!.name.slice(0, 60)}\`, and is not called any more; \`synod queue steps ${task}\` shows what has succeeded, so correct the difference by hand or in a new task; \`synod queue retry ${task} --keep\` goes on with all old results; in the code, raise the errors of a batch before any step that depends on its other items`
+    );
   }
 
   /** Whether a branch of a pool would get the record of another one. */

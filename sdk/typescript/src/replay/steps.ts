@@ -277,7 +277,8 @@ class Tries {
     if (run.isTroubled(step.scope.path!)) fields = undefined;
     step.hasEnded = !step.branch.isDropped;
     for (const inner of step.scope.calls) run.withdraw(inner);
-    return fields && { ...fields, tookMs: Math.round(performance.now() - began) };
+    const keyed = (call.hasReadKey && !fields?.failed) || undefined;
+    return fields && { ...fields, keyed, tookMs: Math.round(performance.now() - began) };
   }
 
   /** Waits for the sleep that the node has begun, and then until a step may begin. */

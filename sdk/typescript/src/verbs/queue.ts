@@ -670,6 +670,8 @@ export interface StepsStep {
   restarts?: number;
   /** With `all`: the `seen` of its first call. */
   place?: number;
+  /** With `all`: it has used its idempotency key. */
+  keyed: boolean;
 }
 
 /** With `transcript`: its entries, oldest first. */
@@ -1104,7 +1106,7 @@ export interface RetryOptions {
   children?: "keep" | "replace" | undefined;
   /** Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key. */
   again?: string[] | undefined;
-  /** With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`. */
+  /** Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`. */
   keep?: boolean | undefined;
 }
 
@@ -1180,6 +1182,8 @@ export interface StepOptions {
   discard?: number[] | undefined;
   /** With `failed`: it may have had its effect, for example because only its answer was lost. */
   inDoubt?: boolean | undefined;
+  /** Without `failed`: it has used its idempotency key. */
+  keyed?: boolean | undefined;
 }
 
 /** The named arguments of `queue.suspend`. */

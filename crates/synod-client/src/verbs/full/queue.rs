@@ -164,7 +164,7 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     force: bool = "Go on although the task, its parent or a descendant may have compensated.",
     children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.",
     again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
-    keep: bool = "With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.",
+    keep: bool = "Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.",
 } }
 
 verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."
@@ -210,6 +210,7 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     settled: Option<FinishUsage> = "Usage that the step's calls have already settled. It is shown with the step, and not counted again.",
     discard: Vec<u64> = "With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.",
     in_doubt: bool = "With `failed`: it may have had its effect, for example because only its answer was lost.",
+    keyed: bool = "Without `failed`: it has used its idempotency key.",
 } }
 
 verb! { "Suspend a task that you hold while it sleeps, or waits for a signal or for its children. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."

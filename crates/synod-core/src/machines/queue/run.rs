@@ -21,6 +21,7 @@ mod cancel;
 mod check;
 mod child;
 mod doubts;
+mod fallbacks;
 mod handled;
 mod linger;
 mod order;

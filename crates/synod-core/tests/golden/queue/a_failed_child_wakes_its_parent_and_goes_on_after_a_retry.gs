@@ -46,7 +46,7 @@
 {"state":"dead","at":0}
   queue.claimed {"task":2,"fence":7,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":7,"attempt":1,"until":31000,"priority":100,"steps":2}]}
-{"steps":[{"name":"a","occurrence":1,"kind":"child","state":"dead","began":1000,"ended":1000,"child":4,"usage":{"cost":300},"reason":"no index","options":[],"reopened":false,"bookkeeping":false},{"name":"b","occurrence":1,"kind":"child","state":"open","began":1000,"child":5,"options":[],"reopened":false,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"a","occurrence":1,"kind":"child","state":"dead","began":1000,"ended":1000,"child":4,"usage":{"cost":300},"reason":"no index","options":[],"reopened":false,"bookkeeping":false,"keyed":false},{"name":"b","occurrence":1,"kind":"child","state":"open","began":1000,"child":5,"options":[],"reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}
   queue.failed {"task":2,"state":"dead","reason":"failed without a reason"}
 {"state":"dead","at":0}
   queue.cancelled {"task":5}
@@ -62,4 +62,4 @@
   queue.finished {"task":4}
 {"state":"done","tasks":[]}
 {"state":"leased","over":[0],"after":0,"cancelling":false}
-{"steps":[{"name":"a","occurrence":1,"kind":"child","state":"done","began":1000,"ended":1000,"child":4,"usage":{"cost":300},"options":[],"bytes":7,"from":"heron","at":1000,"result":"found","reopened":false,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"a","occurrence":1,"kind":"child","state":"done","began":1000,"ended":1000,"child":4,"usage":{"cost":300},"options":[],"bytes":7,"from":"heron","at":1000,"result":"found","reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}

@@ -25,8 +25,8 @@
 {"until":31000,"existing":false,"order":6,"reopened":[],"cancelling":false}
   queue.failed {"task":2,"state":"ready","reason":"failed without a reason"}
 {"state":"ready","at":0}
-{"steps":[{"name":"card","occurrence":1,"kind":"step","state":"failed","began":1000,"ended":1000,"options":[],"number":1,"order":2,"tries":1,"reopened":false,"bookkeeping":false},{"name":"bank","occurrence":1,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"number":3,"order":4,"reopened":false,"bookkeeping":false},{"name":"mail","occurrence":1,"kind":"step","state":"failed","began":1000,"ended":1000,"options":[],"number":5,"order":6,"inside":"tool#1","tries":1,"reopened":true,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
-{"steps":[{"name":"bank","occurrence":1,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"reopened":false,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"card","occurrence":1,"kind":"step","state":"failed","began":1000,"ended":1000,"options":[],"number":1,"order":2,"tries":1,"reopened":false,"bookkeeping":false,"keyed":false},{"name":"bank","occurrence":1,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"number":3,"order":4,"reopened":false,"bookkeeping":false,"keyed":false},{"name":"mail","occurrence":1,"kind":"step","state":"failed","began":1000,"ended":1000,"options":[],"number":5,"order":6,"inside":"tool#1","tries":1,"reopened":true,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"bank","occurrence":1,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}
   queue.claimed {"task":2,"fence":4,"agent":"heron","attempt":2}
 {"tasks":[{"task":2,"fence":4,"attempt":2,"until":31000,"priority":100,"steps":3}]}
   queue.failed {"task":2,"state":"dead","reason":"failed without a reason"}

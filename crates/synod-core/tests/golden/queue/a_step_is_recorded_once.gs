@@ -37,8 +37,8 @@ conflict: the step `plan` of task 2 was recorded with another input; give the ne
 {"state":"ready"}
   queue.claimed {"task":2,"fence":5,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100,"answer":"yes","answered_by":"owner","answered_as":"owner","asked":"publish?","steps":3}]}
-{"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"from":"heron","at":1000,"result":["a"],"reopened":false,"bookkeeping":false},{"name":"plan","occurrence":2,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"reopened":false,"bookkeeping":false},{"name":"publish?","occurrence":1,"kind":"answer","state":"done","began":1000,"ended":1000,"options":["yes","no"],"bytes":5,"from":"owner","at":1000,"result":"yes","reopened":false,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
-{"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"reopened":false,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"from":"heron","at":1000,"result":["a"],"reopened":false,"bookkeeping":false,"keyed":false},{"name":"plan","occurrence":2,"kind":"step","state":"done","began":1000,"ended":1000,"options":[],"reopened":false,"bookkeeping":false,"keyed":false},{"name":"publish?","occurrence":1,"kind":"answer","state":"done","began":1000,"ended":1000,"options":["yes","no"],"bytes":5,"from":"owner","at":1000,"result":"yes","reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}
 {"state":"leased","because":["leased to `heron` since 00:00:01 UTC under fence 5","unless extended, the lease ends at 00:00:31 UTC and the task is tried again","it has 3 steps, the last is `publish?`; list them with `synod queue steps 2`","with its children it has used 5 tokens"],"next":31000}
   queue.finished {"task":2}
 {"state":"done","tasks":[]}
@@ -46,4 +46,4 @@ conflict: the step `plan` of task 2 was recorded with another input; give the ne
 {"tasks":[2],"kept":[]}
   queue.claimed {"task":2,"fence":6,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":6,"attempt":1,"until":31000,"priority":100,"steps":1,"restarts":1}]}
-{"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"from":"heron","at":1000,"result":["a"],"reopened":false,"bookkeeping":false}],"warnings":[],"waiting":false,"transcript":[]}
+{"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"from":"heron","at":1000,"result":["a"],"reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}

@@ -304,6 +304,9 @@ impl Step<'_> {
             .send(&queue::Steps { task, all: true, brief: true, limit: Some(1), ..Default::default() })
             .await?;
         if about.warnings.iter().any(|it| it.contains(steps::REOPENED)) {
+            if recorded.is_some_and(|it| it.keyed) && about.warnings.iter().all(|it| it != steps::KEPT) {
+                self.check_outdated().await?;
+            }
             return self
                 .warn(format!("`{name:.60}` keeps its record, although it now has another input"))
                 .await;

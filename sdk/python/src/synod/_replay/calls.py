@@ -95,6 +95,9 @@ async def _outcome(run: Run, call: Call) -> Fields:
         and record.get("input", call.input) != call.input
         and not run.replay.is_adapted
     ):
+        if reason := call.scope.shifts.outdated(run.task.id, run.records, call.key, record):
+            run.abort(StepError(reason))
+            run.check()
         if run.records.is_out_of_turn:
             run._note(f"`{call.key.name:.60}` keeps its record, although it now has another input")
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
@@ -181,7 +184,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if is_own or call.is_reaction:
         call.scope.unhandled.clear()
     if is_own:
-        loops.check(run, call, function, options.digest) if call.scope.misses else None
+        loops.check(run, call, function, options.digest)
         call.mark = OWN if run.marks_steps and not run.replay.agents else None
     try:
         record, task = await _outcome(run, call), run.task.id
@@ -322,6 +325,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         ("release", options.release),
         ("took_ms", took_ms),
         ("settled", scope.settled),
+        ("keyed", scope.has_key_inside and "failed" not in fields),
     ):
         if own:
             fields[field] = own
@@ -478,7 +482,7 @@ async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, ter
     """Return the recorded child, or push it."""
     call.work = functools.partial(_work, run, call, _push, queue, body, terms)
     call.scope.unhandled.clear()
-    loops.check_item(run, call, None)
+    loops.check_item(run, call)
     await loops.check_spawn(run, call)
     try:
         child: Child[Any] = Child((await _outcome(run, call))["child"], call.key.name, shapes.result)

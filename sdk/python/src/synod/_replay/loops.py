@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import functools
 import inspect
+import itertools
 import re
 import sys
 from collections.abc import Callable
@@ -18,7 +19,8 @@ from .._errors import FatalError, Refusal, SynodError
 from .._values.providers import chain
 from .._values.types import sendable
 from . import claims, doubts, nodes, repeats, reruns, warned
-from .records import IN_DOUBT, UNCLEAR, is_marked, is_unclear
+from .items import Items
+from .records import CANCEL, IN_DOUBT, UNCLEAR, is_marked, is_unclear
 from .run import Run
 from .steps import LOST_ANSWER, Call, Fields, Key, Made, Miss, Scope, StepError, checksum, data_of
 
@@ -49,12 +51,19 @@ def _captured(function: Any) -> dict[str, Any]:
     return values
 
 
+def _plain(function: Any) -> Any:
+    while isinstance(function, functools.partial):
+        function = function.func
+    return function
+
+
+def _code(function: Any) -> Any:
+    return getattr(plain := _plain(function), "__code__", plain)
+
+
 def _made(call: Call, function: Any, digest: str | None) -> Made:
     """Take the values that a function has captured now, because a loop changes its variables."""
-    plain = function
-    while isinstance(plain, functools.partial):
-        plain = plain.func
-    return Made(call, function, getattr(plain, "__code__", plain), _captured(plain), digest)
+    return Made(call, function, _code(function), _captured(_plain(function)), digest)
 
 
 def _is_equal(one: Any, other: Any, depth: int) -> bool:
@@ -174,11 +183,24 @@ def note_failure(run: Run, call: Call, function: Any, digest: str | None, record
         call.scope.newest_miss = miss if is_marked(record) else None
 
 
+def _undoable(call: Call) -> set[str]:
+    """Return the names of the misses for which a step with a name such as `refund 7` may compensate.
+
+    One that was called before the missed step belongs to its round instead.
+    """
+    missed = set(call.scope.misses.copy())
+    if call.key.occurrence == 1 or _is_in_handler(call):
+        return missed
+    earlier = itertools.takewhile(lambda one: one != ("step", call.key.name), call.scope.counts.copy())
+    return missed & {name for _, name in earlier}
+
+
 def note_result(call: Call, function: Any, digest: str | None, result: Any) -> None:
     scope, name = call.scope, call.key.name
     if scope.misses and doubts.may_settle(name):
-        scope.has_undone |= doubts.is_undo(name)
-        _keep(scope, lambda missed, _: not doubts.settles(name, missed))
+        undone = _undoable(call) if (is_undo := doubts.is_undo(name)) else set()
+        scope.has_undone |= bool(undone)
+        _keep(scope, lambda missed, _: (is_undo and missed not in undone) or not doubts.settles(name, missed))
     if doubts.is_amount(result):
         scope.counting.add(name)
     elif name not in scope.counting and doubts.shows_doubt(result):
@@ -195,11 +217,6 @@ def note_withdrawal(run: Run, call: Call, function: Any, digest: str | None) -> 
         _add(Miss(_made(call, function, digest), RACED))
 
 
-def _batch_of(call: Call) -> str:
-    """Return the name under which the items of a batch share a cancel. They differ in the words with digits."""
-    return "(cancel) " + re.sub(r"[^\W_]*\d[^\W_]*", "0", call.key.name)
-
-
 def note_cancel(call: Call, function: Any, digest: str | None) -> None:
     _add(Miss(_made(call, function, digest), None))
     note_item(call, function)
@@ -207,14 +224,19 @@ def note_cancel(call: Call, function: Any, digest: str | None) -> None:
 
 def note_item(call: Call, function: Any = None) -> None:
     """Take a step or a child that has met the cancel."""
-    call.scope.misses.setdefault(_batch_of(call), [Miss(_made(call, function, None), None)])
+    call.scope.items = call.scope.items or Items()
+    call.scope.items.note_cancel(call, _code(function))
 
 
-def check_item(run: Run, call: Call, code: Any) -> bool:
-    """Give the cancel to the rest of a batch too, which is no compensation. True if this call belongs to it."""
-    misses = call.scope.misses and call.scope.misses.get(_batch_of(call))
-    item = next((one.made.call for one in misses or () if one.made.code is code), None)
-    if not item or item.key.name == call.key.name or call.key in run.records.by_key or _is_in_handler(call):
+def check_item(run: Run, call: Call, function: Any = None) -> bool:
+    """Note a step or a child. True if it belongs to the rest of a batch, and so gets the cancel too."""
+    if not (cancel := run.records.by_key.get(CANCEL)) and not run.task._terms.cancel_grace:
+        return False
+    items = call.scope.items = call.scope.items or Items()
+    if not cancel or call.seen < cancel["order"]:
+        items.note_call(call, _code(function))
+    item = cancel and call.seen >= cancel["order"] and items.earlier(call, _code(function))
+    if not item or call.key in run.records.by_key or _is_in_handler(call):
         return False
     call.seen, call.is_shielded = item.seen, False
     return True
@@ -222,6 +244,8 @@ def check_item(run: Run, call: Call, code: Any) -> bool:
 
 def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
     """Look whether a step repeats one that has missed its result, or begins the round of that step again."""
+    if check_item(run, call, function) or not call.scope.misses:
+        return
     scope, made = call.scope, _made(call, function, digest)
     own, newest, scope.newest_miss = scope.misses.get(call.key.name, []), scope.newest_miss, None
     if miss := next((one for one in reversed(own) if _is_same(one.made, made)), None):
@@ -231,8 +255,7 @@ def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
     if call.key in run.records.by_key:
         return
     if not miss:
-        if not check_item(run, call, made.code):
-            _check_round(run, made, newest)
+        _check_round(run, made, newest)
     elif miss.is_cancel:
         if not _is_in_handler(call):
             call.seen, call.is_shielded = miss.made.call.seen, False
@@ -248,14 +271,16 @@ def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
 def _check_round(run: Run, made: Made, newest: Miss | None) -> None:
     call, misses = made.call, made.call.scope.misses
     previous = run.records.by_key.get(key := call.key._replace(occurrence=call.key.occurrence - 1))
-    if not previous or previous.get("input") != call.input or _is_in_handler(call) or doubts.is_undo(call.key.name):
+    if not previous or previous.get("input") != call.input or _is_in_handler(call):
         return
     if key in call.scope.refused or (previous["state"] == "failed" and not is_unclear(previous)):
         return
 
+    others = {call.key.name, *(_undoable(call) if doubts.is_undo(call.key.name) else ())}
+
     def is_of_round(miss: Miss) -> bool:
         return (
-            miss.made.call.key.name != call.key.name
+            miss.made.call.key.name not in others
             and miss.how in (FAILED, RETURNED)
             and _agree(miss.made.values, made.values)
         )

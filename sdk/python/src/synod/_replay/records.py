@@ -92,6 +92,8 @@ class Records:
         """The inputs of the steps that threads have begun."""
         self.is_out_of_turn = False
         """Whether the node has reopened a failure that calls had followed."""
+        self.is_kept = False
+        """Whether an operator has accepted the results that a repeat has outdated."""
         self._has_withdrawals = self.has_nodes = False
         self.versions: dict[str, int] = {}
         """The versions that the task follows, by the names of their steps."""

@@ -91,6 +91,7 @@ class Run:
         """Guards the machine against threads."""
         self._earlier_warnings: list[str] = about.get("warnings", [])
         self.records.is_out_of_turn = warned.is_reopened(self._earlier_warnings)
+        self.records.is_kept = warned.KEPT in self._earlier_warnings
         self.is_checked = warned.keep_checks(self._earlier_warnings, is_strict=self.is_strict)
         """Whether a departure from the records is still reported."""
         self.has_branches = False
@@ -560,13 +561,7 @@ class Run:
             questions.check_last(self)
             if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)
-            warned.note_lost_answers(self)
-            for record in self.records.abandoned():
-                log.warning(
-                    "task %s: the step `%s` failed, and the run then took another way; check whether it had its effect",
-                    self.task.id,
-                    record["name"],
-                )
+            warned.check_end(self)
         self.replay.enter(Phase.CLOSED)
 
     def end(self, error: BaseException | None) -> None:

@@ -11,7 +11,10 @@ That alone says nothing, because the other call may be the handler of the failur
 - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
 - A call has the input of a record that another call has got.
-- After the last record of its name, a further step reads its key, as `pay#3` does.
+- A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
+
+With names of their own, items keep their records, but those may be *outdated*.
+A step that has used its key stops the run if it now has another input, or if the repeat has taken its place.
 """
 
 from __future__ import annotations
@@ -19,12 +22,16 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, NamedTuple
 
+from .items import NUMBERED, series
+
 if TYPE_CHECKING:
     from .records import Records
     from .steps import Call, Fields, Key
 
 RANDOM = "(random)"
 """Its shift does harm only if a new step uses the number, and not if it only sets a pause."""
+FORGOTTEN = 2**31
+"""From this `restarts` on, a reopened failure stands for a result that an operator has forgotten."""
 
 
 class Jump(NamedTuple):
@@ -63,6 +70,13 @@ class Shifts:
         self._usual: set[str] = set()
         """The names that it has called, except for those that only handle failures."""
         self._repeats: dict[Key, None] = {}
+        self._mended: list[Key] = []
+        """Those that had failed, the oldest first. An operator has asked for the others."""
+        self._firsts: dict[str, int] = {}
+        self._lasts: dict[str, int] = {}
+        """The position of the first call with each name, and of the last one with each stem."""
+        self._is_volatile = False
+        """Whether an input has differed before any repeat: the program passes something like the time."""
         self._newest: tuple[int, Key] | None = None
         """Its newest outcome. With branches only repeats count, because the others come in any order."""
         self._is_behind = self._has_failed = self._is_parallel = False
@@ -100,8 +114,13 @@ class Shifts:
         self._is_parallel |= bool(call.scope.calls)
         self._openers.update((self._forked, key.name) if self._forked else ())
         self._forked = key.name
+        is_other = call.input is not None and record.get("input") != call.input
+        self._is_volatile |= is_other and "input" in record and not self._repeats
         if record.get("reopened") or (records.is_out_of_turn and "tries" in record):
             self._repeats[key] = None
+            self._mended += [key] * (record.get("restarts", 0) < FORGOTTEN)
+        self._lasts[_stem(key.name)] = len(self._made)
+        first = self._firsts.setdefault(key.name, len(self._made))
         self._is_out_of_turn = records.is_out_of_turn or bool(self._repeats)
         if not self._has_failed or not _is_repeated(records, key):
             self._usual.add(key.name)
@@ -111,13 +130,13 @@ class Shifts:
             return None
         if has_order and self._is_swapped(records, key, record):
             return _reason(key, next(iter(self._repeats)))
-        is_other = call.input is not None and record.get("input") != call.input
         if is_other and (key.name, call.input) in self._older:
             return self._older[key.name, call.input]
         jump = self._jumps.get(key.name)
         if jump and jump.over in self._made and jump.over.name in self._usual:
             return jump.reason
-        if not record and self._is_behind and (key.name, None) in self._older:
+        is_further = not record and self._is_behind and (key.name, None) in self._older
+        if is_further and any(self._lasts[_stem(one.name)] < first for one in self._mended):
             self.at_key[key] = self._older[key.name, None]
         if not self._newest or not 0 < _number(record) < self._newest[0]:
             return None
@@ -125,6 +144,32 @@ class Shifts:
         if is_other and "input" in record:
             self._older[key.name, record["input"]] = reason
         return self._take_older(records, key, record, reason) if has_order else None
+
+    def outdated(self, task: int, records: Records, key: Key, record: Fields) -> str | None:
+        """Take a call whose record has another input. Return the reason if the run must not go on."""
+        if not record.get("keyed") or self._is_volatile or records.is_kept:
+            return None
+        newer = (one for one in self._mended if records.by_key.get(one, {}).get("order", 0) > record["order"])
+        if not (repeat := next(newer, None)):
+            return None
+        jump = self._jumps.get(key.name)
+        if _is_repeated(records, key) or (jump and _stem(jump.over.name) in self._lasts):
+            return _reason(key, repeat)
+        return _outdated(task, key, repeat, "now has another input")
+
+    def displaced(self, task: int, records: Records) -> str | None:
+        """Return the reason if the function has ended without an item that a repeat has replaced, as under a cap."""
+        if not self._mended or records.is_kept:
+            return None
+        since = min(records.by_key.get(one, {}).get("order", records.highest) for one in self._mended)
+        keyed = [one for one in records.by_key.copy().items() if one[1].get("keyed") and not one[0].inside]
+        added = {series(key.name) for key, record in keyed if key in self._made and record["order"] >= since}
+        for key, record in keyed:
+            if key not in self._made and NUMBERED.search(key.name) and series(key.name) in added:
+                over = self._followed(records, key, record)
+                if over in self._made and records.by_key.get(over, record).get("order", 0) < record["order"]:
+                    return _outdated(task, key, self._mended[0], "is not called any more")
+        return None
 
     def _is_swapped(self, records: Records, key: Key, record: Fields) -> bool:
         """Whether a branch of a pool would get the record of another one."""
@@ -180,4 +225,13 @@ def reason_for(calls: str, repeat: str) -> str:
     return (
         f"after {repeat}, {calls} would get each other's records; `synod queue steps` shows what has succeeded by "
         "now, so do only the rest in a new task; in the code, put each item into a step with a name of its own"
+    )
+
+
+def _outdated(task: int, key: Key, repeat: Key, how: str) -> str:
+    return (
+        f"`{key.name:.60}` has had its effect before the repeat of `{repeat.name:.60}`, and {how}; "
+        f"`synod queue steps {task}` shows what has succeeded, so correct the difference by hand or in a new task; "
+        f"`synod queue retry {task} --keep` goes on with all old results; "
+        "in the code, raise the errors of a batch before any step that depends on its other items"
     )

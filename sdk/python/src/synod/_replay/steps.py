@@ -21,6 +21,7 @@ from uuid import UUID
 from .._errors import FailedError, FatalError
 from .._values.tagged import attributes
 from .._values.types import sendable
+from .items import Items
 from .shifts import Shifts
 
 if TYPE_CHECKING:
@@ -150,6 +151,8 @@ class Scope:
     final_failure: int = 0
     """The number of the newest failure of one of its steps with `retries`."""
     shifts: Shifts = field(default_factory=Shifts)
+    items: Items | None = None
+    """Only with a grace period."""
     misses: dict[str, list[Miss]] = field(default_factory=dict)
     """By the names of their steps, the oldest first."""
     newest_miss: Miss | None = None

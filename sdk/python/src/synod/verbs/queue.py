@@ -961,6 +961,9 @@ class StepsStep(Record):
     place: int | None = None
     """With `all`: the `seen` of its first call."""
 
+    keyed: bool = False
+    """With `all`: it has used its idempotency key."""
+
 
 class StepsTranscript(Record):
     """With `transcript`: its entries, oldest first."""
@@ -1687,7 +1690,7 @@ class Queue(Handle):
             force: Go on although the task, its parent or a descendant may have compensated.
             children: What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.
             again: Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
-            keep: With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.
+            keep: Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.
         """
         return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
 
@@ -1825,6 +1828,7 @@ class Queue(Handle):
         settled: FinishUsage | None = None,
         discard: Sequence[int] | None = None,
         in_doubt: bool = False,
+        keyed: bool = False,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease.
 
@@ -1852,8 +1856,9 @@ class Queue(Handle):
             settled: Usage that the step's calls have already settled. It is shown with the step, and not counted again.
             discard: With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.
             in_doubt: With `failed`: it may have had its effect, for example because only its answer was lost.
+            keyed: Without `failed`: it has used its idempotency key.
         """
-        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None)
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None, keyed=keyed or None)
 
     def suspend(
         self,
@@ -2577,9 +2582,10 @@ class AsyncQueue(AsyncHandle):
         settled: FinishUsage | None = None,
         discard: Sequence[int] | None = None,
         in_doubt: bool = False,
+        keyed: bool = False,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease. See `Queue.step`."""
-        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None)
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None, keyed=keyed or None)
 
     async def suspend(
         self,

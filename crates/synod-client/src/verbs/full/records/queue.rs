@@ -229,6 +229,7 @@ StepsStep {
     bookkeeping: bool = "With `all`: an SDK keeps it for its own use.",
     restarts: Option<u64> = "With `all`: the `restarts` for its idempotency key, if they are not those of the claim.",
     place: Option<u64> = "With `all`: the `seen` of its first call.",
+    keyed: bool = "With `all`: it has used its idempotency key.",
 } }
 
 record! { "The reply to `queue.steps`."

@@ -60,6 +60,9 @@ impl Queues {
             row.is_again() || row.has_failed() && (has_ended && is_unused(row) || is_unseen(row))
         }) {
             self.reopen_step(parent, step, task);
+            if self.state_of(parent) == Some(State::Done) && rules.asks_before_retries() {
+                self.note_redone(parent, step);
+            }
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use super::rows::Details;
 use super::undone::NEW_KEYS;
 use crate::refusal::{conflict, not_found};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_values::steps::{REOPENED, series};
+use synod_values::steps::{FORGOTTEN, KEPT, OUTDATED, REOPENED, series};
 
 /// How many steps a refusal names.
 const NAMED_MAX: usize = 5;
@@ -44,7 +44,7 @@ pub(super) fn examples<'r>(rows: impl IntoIterator<Item = &'r StepRow>) -> Strin
 
 /// Whether this failure only stands for a result that `again` has forgotten.
 fn is_forgotten(row: &StepRow) -> bool {
-    row.details.as_ref().is_some_and(|it| it.restarts > Some(u32::MAX / 2))
+    row.details.as_ref().is_some_and(|it| it.restarts.map(u64::from) >= Some(FORGOTTEN))
 }
 
 fn is_result(row: &StepRow) -> bool {
@@ -143,6 +143,9 @@ impl Queues {
             (course.is_forced, course.batches) = (course.is_forced || is_forced, batches);
             course.warnings.retain(|it| !(is_forced && it.contains("` stays, because")));
         });
+        if retry.keep && self.history(task).last().is_some_and(|last| last.reason.contains(OUTDATED)) {
+            self.warn(task, KEPT);
+        }
         if let Some((name, followers)) = out_of_turn {
             self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its result"));
         }

@@ -26,8 +26,15 @@ impl Queues {
             return;
         };
         self.unseal(parent);
-        let has_result = |row: &&mut StepRow| row.state == StepState::Done && row.child() == Some(task);
-        let Some(row) = self.tables.steps.edit(&(parent, step)).filter(has_result) else { return };
+        let has_result = |row: &StepRow| row.state == StepState::Done && row.child() == Some(task);
+        if self.tables.steps.get(&(parent, step)).is_some_and(has_result) {
+            self.note_redone(parent, step);
+        }
+    }
+
+    /// Also for a child that had failed, if its parent is done without it.
+    pub(super) fn note_redone(&mut self, parent: Serial, step: u32) {
+        let Some(row) = self.tables.steps.edit(&(parent, step)) else { return };
         row.details.get_or_insert_default().is_redone = true;
         let text = warning(parent, row);
         self.warn(parent, &text);

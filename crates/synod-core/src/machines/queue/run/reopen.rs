@@ -8,7 +8,7 @@
 //! |---|---|
 //! | not followed | reopened |
 //! | followed, and it has ended the attempt | reopened with a warning; under `strict` it stays, and the task dies |
-//! | followed, and handled | stays; without `strict`, two errors of the program itself in a row reopen it with a warning |
+//! | followed, and handled | stays; without `strict`, two errors of the program itself in a row reopen it with a warning, but see `fallbacks` |
 //!
 //! A failed child and the last try of a step with retries are reopened only after `queue retry`.
 //! If such a failure is followed in a saga, that takes `force`. A saga is known by the retries of the step, or by a grace period.
@@ -183,7 +183,8 @@ impl Queues {
         }
         self.with_course(task, |course| course.has_given_up = false);
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
-            let failures = self.failures(task, "", false, rules);
+            let mut failures = self.failures(task, "", false, rules);
+            self.spare_replaced(task, &mut failures);
             self.reopen_all(task, &failures);
         }
     }
@@ -312,6 +313,9 @@ impl Queues {
         }
         if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {
             return Sequel::Fatal;
+        }
+        if is_own {
+            self.spare_replaced(task, &mut failures);
         }
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
             self.note_needs_force(task, stays);

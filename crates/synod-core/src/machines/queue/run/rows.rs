@@ -148,6 +148,8 @@ record! {
         is_redone: bool,
         /// If it was repeated: the `seen` of its first call. With it, a replay tells which round of a loop it belongs to.
         place: Option<u32>,
+        /// Whether it has succeeded, and has used its idempotency key.
+        is_keyed: bool,
     }
     /// The step that spawned a task.
     #[derive(Copy)]

@@ -52,6 +52,7 @@ fn shown(number: u32, row: &StepRow, list: &ListSteps<'_>) -> StepShown {
         bookkeeping: list.all && row.kind == StepKind::Step && titles::is_bookkeeping(&row.name),
         restarts: details.restarts.filter(|_| list.all),
         place: row.place().filter(|_| list.all),
+        keyed: details.is_keyed && list.all,
     }
 }
 

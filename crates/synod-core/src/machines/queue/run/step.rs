@@ -65,6 +65,7 @@ impl Queues {
         failed.into_iter().for_each(|number| self.delete_step(task, number));
         let mut details =
             Details { usage, digest: step.digest.map(Into::into), form, tries, place, ..Details::default() };
+        details.is_keyed = step.keyed && !step.failed && cx.settings.rules().asks_before_retries();
         if step.failed {
             details.tries = Some(tries.unwrap_or(0).saturating_add(1));
             (details.causes, details.is_last) = (step.causes.clone(), step.last);

@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::{PASSED, REOPENED, REPLACED, SHIFTED};
+use synod_values::steps::{OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -151,6 +151,12 @@ impl Queues {
             return "its records do not fit its loop any more, so a plain retry would end in the same way"
                 .into();
         }
+        if self.history(task).last().is_some_and(|last| last.reason.contains(OUTDATED)) {
+            return format!(
+                "a recorded effect is outdated; once you have checked or corrected that, {}; a report can be sent again with `--again STEP` instead",
+                plain(" --keep")
+            );
+        }
         if let Some(parent) = self.left_behind_by(task, rules) {
             let own = if self.has_given_up(task) {
                 "; it keeps its own failure until you retry it with `--force`"
@@ -195,7 +201,8 @@ impl Queues {
             .get(task)
             .filter(|it| it.is_strict && it.is_stuck && rules.asks_before_retries())?;
         let opened = self.opened(task);
-        let mut rows = opened.steps_after(task, 0).map(|(_, row)| row);
+        let replaced = opened.replaced_failures(task);
+        let mut rows = opened.steps_after(task, 0).filter(|it| !replaced.contains(&it.0)).map(|it| it.1);
         rows.find(|row| row.has_failed() && !row.is_again() && row.inside.is_none())
             .map(|row| row.name.clone())
     }

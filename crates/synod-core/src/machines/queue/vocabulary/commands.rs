@@ -265,7 +265,7 @@ verbs! {
             children: Option<Children>,
             /// Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
             again: Vec<&'a str> [0..=100],
-            /// With `force` or `again`: keep the results that have followed the repeated step or the cancel, except for those of `again`.
+            /// Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.
             keep: bool,
         } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
@@ -381,6 +381,8 @@ verbs! {
             discard: Vec<u32> [0..=100],
             /// With `failed`: it may have had its effect, for example because only its answer was lost.
             in_doubt: bool,
+            /// Without `failed`: it has used its idempotency key.
+            keyed: bool,
         } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,

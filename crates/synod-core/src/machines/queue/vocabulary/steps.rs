@@ -252,6 +252,8 @@ record! {
         restarts: Option<u32>,
         /// With `all`: the `seen` of its first call.
         place: Option<u32>,
+        /// With `all`: it has used its idempotency key.
+        keyed: bool,
     }
     /// A page of steps, in the order in which they were recorded.
     #[derive(Default)]

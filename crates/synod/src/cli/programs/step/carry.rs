@@ -136,6 +136,7 @@ impl Step<'_> {
                 "settled": settled, "input": input, "took_ms": began.elapsed().as_millis() as u64,
                 "failed": status != 0, "last": retries.is_some() && !goes_on, "strict": is_strict(),
                 "in_doubt": status != 0 && super::loops::is_in_doubt(&matches.words("cmd"), &printed),
+                "keyed": super::loops::is_keyed(&matches.words("cmd")),
                 "causes": inner.cause(Some(status.into()), false, false).as_slice(),
                 "seen": parallel.map(|it| it.order - 1).min(), "digest": read.map(|count| format!("{READS}{count}")),
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),

@@ -34,9 +34,14 @@ fn names_key(word: &str) -> bool {
     word.contains(VARIABLE) || is_script && fs::read_to_string(word).is_ok_and(|text| text.contains(VARIABLE))
 }
 
+/// Whether a command may use its idempotency key.
+pub fn is_keyed(cmd: &[String]) -> bool {
+    cmd.iter().any(|word| names_key(word))
+}
+
 /// Whether a command that has failed with this output may have had its effect.
 pub fn is_in_doubt(cmd: &[String], printed: &[u8]) -> bool {
-    cmd.iter().any(|word| names_key(word)) && !doubts::is_refusal(&String::from_utf8_lossy(printed))
+    is_keyed(cmd) && !doubts::is_refusal(&String::from_utf8_lossy(printed))
 }
 
 fn polls(name: &str) -> bool {
@@ -89,12 +94,20 @@ pub async fn lost_answer(space: &Space, task: u64, scope: &Scope) -> Option<Stri
 /// A step in doubt, with the number of its failure unless it has printed an error.
 type Open<'a> = (&'a str, Option<u64>);
 
-/// The oldest step in doubt that no compensation has undone. The last of `calls` has not run yet.
-fn still_open<'a>(own: Option<Open<'a>>, calls: &'a [Called], failures: &[Failed]) -> Option<Open<'a>> {
+/// The oldest step in doubt after the call `at` that no compensation has undone. The last of `calls` has not run yet.
+fn still_open<'a>(
+    own: Option<Open<'a>>,
+    calls: &'a [Called],
+    at: usize,
+    failures: &[Failed],
+) -> Option<Open<'a>> {
     let mut open = Vec::from_iter(own);
-    for (call, next) in calls.iter().zip(calls.iter().skip(1)) {
+    let first = |name: &str| calls.iter().position(|it| it.name == name);
+    for (call, next) in calls.iter().zip(calls.iter().skip(1)).skip(at + 1) {
         if next.failures <= call.failures {
-            open.retain(|(missed, _)| !doubts::settles(&call.name, missed));
+            // A step that came before the missed one belongs to its round, although it has a name such as `refund 7`.
+            let is_of_round = |missed| doubts::is_undo(&call.name) && first(&call.name) < first(missed);
+            open.retain(|(missed, _)| !doubts::settles(&call.name, missed) || is_of_round(missed));
         } else if call.has_key || !polls(&call.name) {
             open.push((&call.name, failures.get(call.failures).map(|it| it.order)));
         }
@@ -126,7 +139,7 @@ impl Step<'_> {
 
     /// Notes this step. A new one is reported if it repeats a command in doubt, or begins the round of one again.
     pub(super) async fn check_loop(&self, cmd: &[String], input: u64, is_new: bool) -> Result<(), Failure> {
-        let (failures, has_key) = (self.scope.failures(), cmd.iter().any(|word| names_key(word)));
+        let (failures, has_key) = (self.scope.failures(), is_keyed(cmd));
         let Step { name, occurrence, .. } = *self;
         let own = Called { name: name.into(), occurrence, input, has_key, failures: failures.len() };
         self.scope.append(CALLS, &format!("{}\n", serde_json::json!(own)))?;
@@ -144,7 +157,7 @@ impl Step<'_> {
         };
         let own = has_doubt.then_some((name, previous.order.filter(|_| is_failed)));
         let has_paid = has_key && !is_failed && !doubts::shows_refusal(&output(&previous));
-        let open = still_open(own, &calls[at + 1..], &failures).filter(|_| has_doubt || has_paid);
+        let open = still_open(own, &calls, at, &failures).filter(|_| has_doubt || has_paid);
         let Some((missed, cause)) = open else { return Ok(()) };
         let (what, advice) = match cause {
             Some(_) => ("has failed", "retry it only with `--retries`"),

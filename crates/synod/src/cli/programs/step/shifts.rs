@@ -28,6 +28,9 @@ struct Made {
     /// That of its outcome, unless it has to run.
     number: Option<u64>,
     is_repeat: bool,
+    /// Whether it has been tried again after a failure, in this run or an earlier one.
+    is_mended: bool,
+    has_other_input: bool,
     follows_failure: bool,
 }
 
@@ -58,7 +61,11 @@ impl Step<'_> {
         let number =
             recorded.filter(|it| !it.reopened).and_then(|it| it.child.map_or(it.order, |_| it.number));
         let is_repeat = recorded.is_some_and(|it| it.reopened);
-        add(&self.scope, MADE, &Made { id, number, is_repeat, follows_failure })?;
+        let is_mended = recorded.is_some_and(|it| {
+            it.reopened && it.restarts < Some(steps::FORGOTTEN) || it.tries.is_some() && it.state == "done"
+        });
+        let has_other_input = recorded.and_then(|it| it.input).is_some_and(|known| known != input);
+        add(&self.scope, MADE, &Made { id, number, is_repeat, is_mended, has_other_input, follows_failure })?;
         let jumps: Vec<Jump> = lines(&self.scope, JUMPS);
         let newest = self.scope.read(NEWEST).and_then(|it| it.parse().ok()).unwrap_or(0);
         if let Some(own) = is_repeat.then_some(u64::MAX).or(number).filter(|own| *own > newest) {
@@ -89,6 +96,25 @@ impl Step<'_> {
             add(&self.scope, JUMPS, &Jump { name: self.name.into(), input, over, after })?;
         }
         Ok(())
+    }
+
+    /// Makes the task dead if a repeat has changed the command of this step, which has had its effect.
+    ///
+    /// A script whose commands have differed before the repeat has something like the time in them.
+    pub(super) async fn check_outdated(&self) -> Result<(), Failure> {
+        let made: Vec<Made> = lines(&self.scope, MADE);
+        let Some((own, earlier)) = made.split_last() else { return Ok(()) };
+        let repeat = earlier.iter().take_while(|it| !it.has_other_input);
+        let is_newer = |it: &&Made| it.is_mended && (it.is_repeat || it.number > own.number);
+        match repeat.filter(is_newer).map(|it| &it.id).next() {
+            None => Ok(()),
+            Some((name, occurrence)) if self.occurrence > 1 => {
+                self.abort(steps::shifted(self.name, name, *occurrence)).await
+            }
+            Some((name, _)) => {
+                self.abort(steps::outdated(self.task, self.name, name, "now has another input")).await
+            }
+        }
     }
 
     /// The newest step or child of this scope up to a number.

@@ -1,0 +1,52 @@
+//! Finds the failures that a fallback has replaced, as `cheque 4` replaces `transfer 4`.
+//!
+//! A program that ends with an error of its own does not say which failures it means.
+//! A step with an idempotency key may have done the work of the failed one, so the other failures are repeated first.
+
+use super::super::*;
+use super::reopen::Failure;
+use std::collections::{BTreeMap, BTreeSet};
+use synod_values::steps::{item, series};
+
+fn is_keyed(row: &StepRow) -> bool {
+    row.details.as_ref().is_some_and(|it| it.is_keyed)
+}
+
+/// The first word, which the steps of all items share, also if their names have no numbers.
+fn stem(row: &StepRow) -> (&Option<Box<str>>, &str) {
+    (&row.inside, row.name.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default())
+}
+
+impl Queues {
+    /// Leaves out the failures that a fallback has replaced, unless there are no others.
+    pub(super) fn spare_replaced(&self, task: Serial, failures: &mut Vec<Failure>) {
+        let replaced = self.replaced_failures(task);
+        if failures.iter().any(|it| !replaced.contains(&it.number)) {
+            failures.retain(|it| !replaced.contains(&it.number));
+        }
+    }
+
+    /// Either its item has gone on to another step with a key, or such a step is called only directly after failures.
+    pub(super) fn replaced_failures(&self, task: Serial) -> BTreeSet<u32> {
+        let rows = || self.steps_after(task, 0).filter(|(_, row)| row.kind == StepKind::Step);
+        let seen = |(number, row): (u32, &StepRow)| row.place().unwrap_or(number - 1);
+        let failed: BTreeSet<u32> =
+            rows().filter(|it| it.1.has_failed()).filter_map(|it| it.1.order).collect();
+        let is_usual = |it: &(u32, &StepRow)| it.1.has_failed() || !failed.contains(&seen(*it));
+        let usual: BTreeSet<_> = rows().filter(is_usual).map(|it| stem(it.1)).collect();
+        let (mut of_item, mut handled) = (BTreeMap::new(), BTreeSet::new());
+        for own @ (_, row) in rows().filter(|it| is_keyed(it.1)) {
+            of_item.insert((&row.inside, item(&row.name)), own);
+            if !usual.contains(&stem(row)) {
+                handled.insert((&row.inside, item(&row.name), seen(own)));
+            }
+        }
+        let is_replaced = |(_, row): &(u32, &StepRow)| {
+            let (item, order) = (item(&row.name), row.order.unwrap_or(u32::MAX));
+            let newest = of_item.get(&(&row.inside, item.clone())).filter(|_| !item.is_empty());
+            newest.is_some_and(|it| seen(*it) >= order && series(&it.1.name) != series(&row.name))
+                || handled.contains(&(&row.inside, item, order))
+        };
+        rows().filter(|it| it.1.has_failed()).filter(is_replaced).map(|it| it.0).collect()
+    }
+}

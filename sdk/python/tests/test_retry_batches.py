@@ -1,0 +1,252 @@
+"""Random batches whose items have names of their own, and whose payments use their keys.
+
+A task that is done has made the payments of a run without outages. One whose items are independent must be done.
+"""
+
+import itertools
+import os
+import random
+from collections import Counter
+from typing import Any
+
+import pytest
+from test_steps import Form, ended
+from workers import both, working
+
+import synod
+from synod import Client
+
+SEEDS = 1_500 if os.environ.get("SYNOD_LONG") else 100
+HARD = [931]
+"""Here the payment that drops out has itself followed a repeat."""
+SAID = "has had its effect before the repeat"
+INDEPENDENT = ("plain", "fallback", "timestamps")
+
+
+class Batch:
+    def __init__(self, seed: int) -> None:
+        dice = random.Random(seed)
+        self.shape = dice.choice([*INDEPENDENT, "fallback", "all at once", "by index", "cap"])
+        self.items = range(dice.randint(3, 7))
+        self.has_own_error, self.alerts, self.reports = (dice.random() < 0.5 for _ in range(3))
+        self.declined = set(dice.sample(self.items, 2)) if self.shape == "fallback" else set()
+        # The first item shows what a round looks like.
+        self.faults = Counter(dice.choices(self.items[1:], k=dice.randint(1, 2)))
+        self.cap, self.clock = dice.randint(2, len(self.items)), itertools.count()
+        self.ledger = dict[str, list[int]]()
+
+    def read(self, item: int) -> int:
+        if self.faults[item]:
+            self.faults[item] -= 1
+            raise OSError("busy")
+        return item
+
+    def transfer(self, item: int) -> None:
+        if item in self.declined:
+            self.declined.remove(item)
+            raise synod.FatalError("declined")
+        self.pay([item])
+
+    def pay(self, items: list[int], time: int = 0) -> None:
+        self.ledger[self.task.step_key] = list(items)
+
+    async def run(self, task: Any, wait: Any) -> None:
+        errors, due, self.task = list[OSError](), list[int](), task
+        for item in self.items:
+            try:
+                due.append(await wait(task.step(f"read {item}", self.read, item)))
+            except OSError as error:
+                errors.append(error)
+                await wait(task.step(f"alert {item}", int)) if self.alerts else None
+                continue
+            if self.shape == "fallback":
+                try:
+                    await wait(task.step(f"transfer {item}", self.transfer, item))
+                except synod.FatalError:
+                    await wait(task.step(f"cheque {item}", self.pay, [item]))
+            elif self.shape in INDEPENDENT or (self.shape == "cap" and len(due) <= self.cap):
+                time = next(self.clock) * (self.shape == "timestamps")
+                await wait(task.step(f"pay {item}", self.pay, [item], time))
+        if self.shape == "all at once":
+            await wait(task.step("pay all", self.pay, due))
+        for place, item in enumerate(due if self.shape == "by index" else ()):
+            await wait(task.step(f"pay {place}", self.pay, [item]))
+        if self.reports:
+            await wait(task.step("report", str, len(errors)))
+        if errors:
+            raise RuntimeError("items have failed") if self.has_own_error else ExceptionGroup("items", errors)  # noqa: F821
+
+    @property
+    def paid(self) -> list[int]:
+        return sorted(itertools.chain(*self.ledger.values()))
+
+
+@both
+def test_a_batch_that_is_done_has_paid_what_is_due(client: Client, form: Form) -> None:
+    batches, ends = {seed: Batch(seed) for seed in (*range(SEEDS), *HARD)}, set[tuple[str, str]]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        await batches[task.body].run(task, wait)
+
+    with working(client, form(handle)):
+        for seed, batch in batches.items():
+            shown = ended(client, client.queue.push("work", seed, backoff_ms=0, attempts_max=6).task)
+            ends.add((batch.shape, shown.state))
+            assert len(batch.paid) == len(set(batch.paid)), seed
+            if shown.state == "done":
+                assert batch.paid == list(batch.items[: batch.cap if batch.shape == "cap" else None]), seed
+            else:
+                assert (batch.shape in INDEPENDENT, SAID in shown.history[-1].reason) == (False, True), seed
+    assert {shape for shape, state in ends if state == "dead"} == {"all at once", "by index", "cap"}
+
+
+def _first(shape: str) -> Batch:
+    return next(one for one in map(Batch, range(SEEDS)) if one.shape == shape and not one.has_own_error)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_only_keep_accepts_an_outdated_effect(client: Client, strict: bool) -> None:
+    batch = _first("all at once")
+    batch.faults = Counter([1])
+
+    async def handle(task: Any) -> None:
+        await batch.run(task, lambda call: call)
+
+    with working(client, handle, strict=strict):
+        ended(client, task := client.queue.push("work", backoff_ms=0).task)
+        client.queue.retry(task, force=strict, keep=strict)
+        assert SAID in ended(client, task).history[-1].reason
+        assert f"synod queue retry {task} --keep" in client.queue.why(task).because[1]
+        client.queue.retry(task, keep=True)
+        assert (ended(client, task).state, len(batch.ledger)) == ("done", 1)
+
+
+@both
+@pytest.mark.parametrize("names", ["{} {}", "{}", "{} customer-{:c}"])
+@pytest.mark.parametrize("strict", [False, True])
+def test_no_advice_repeats_a_failure_that_a_fallback_has_replaced(
+    client: Client, form: Form, names: str, strict: bool
+) -> None:
+    faults, paid = {"transfer 98", "read 99"}, list[int]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def call(what: str, item: int) -> None:
+            if f"{what} {item}" in faults:
+                faults.remove(f"{what} {item}")
+                raise synod.FatalError("declined")
+            paid.extend([item] * bool(what != "read" and task.step_key))
+
+        def step(what: str, item: int) -> Any:
+            return wait(task.with_options(retries=0).step(names.format(what, item), call, what, item))
+
+        failed = 0
+        for item in range(97, 100):
+            try:
+                await step("read", item)
+            except synod.FatalError:
+                failed += 1
+                continue
+            try:
+                await step("transfer", item)
+            except synod.FatalError:
+                await step("cheque", item)
+        await wait(task.step("report", int))
+        if failed:
+            raise RuntimeError("items have failed")
+
+    with working(client, form(handle), strict=strict):
+        ended(client, task := client.queue.push("work", backoff_ms=0).task)
+        said = " ".join(client.queue.why(task).because)
+        assert ("of `read" in said, "of `transfer" in said) == (True, False)
+        if not strict:
+            client.queue.retry(task, force=True, keep=True)
+            assert (ended(client, task).state, paid) == ("done", [97, 98, 99])
+
+
+@both
+@pytest.mark.parametrize(
+    ("read", "pay", "fails"), [("read", "refund", "notify"), ("calculate refund", "pay", "pay"), ("read", "pay", "pay")]
+)
+def test_a_step_of_the_round_is_no_compensation_whatever_its_name(
+    client: Client, form: Form, read: str, pay: str, fails: str
+) -> None:
+    faults, keys = {fails}, set[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def call(what: str) -> None:
+            keys.update([task.step_key] if what == pay else ())
+            if what in faults:
+                faults.remove(what)
+                raise ConnectionError("reset")
+
+        for _ in range(2):
+            try:
+                for what in read, pay, "notify":
+                    await wait(task.step(f"{what} 7", call, what))
+                return
+            except ConnectionError:
+                continue
+
+    with working(client, form(handle), strict=True):
+        shown = ended(client, client.queue.push("work", backoff_ms=0).task)
+    assert ("is called again" in shown.history[0].reason, len(keys)) == (True, 1)
+
+
+@both
+@pytest.mark.parametrize("cancelled_in", ["read", "pay", "notify"])
+@pytest.mark.parametrize("has_pauses", [False, True])
+def test_a_loop_that_catches_its_cancel_begins_no_later_item(
+    client: Client, form: Form, cancelled_in: str, has_pauses: bool
+) -> None:
+    calls = list[str]()
+
+    async def handle(task: Any, wait: Any) -> None:
+        def call(what: str, item: int) -> None:
+            calls.append(f"{what} {item}")
+            client.queue.cancel(task.id) if (what, item) == (cancelled_in, 2) else None
+
+        errors = list[Exception]()
+        for item in range(6):
+            try:
+                for what in "read", "pay", "notify":
+                    await wait(task.step(f"{what} {item}", call, what, item))
+                await wait(task.sleep("pace", 0)) if has_pauses else None
+            except Exception as error:
+                errors.append(error)
+        await wait(task.step("report", call, "report", 0))
+        raise errors[0]
+
+    with working(client, form(handle), cancel_grace=600):
+        shown = ended(client, client.queue.push("work").task)
+    assert (shown.state, calls[-2:]) == ("cancelled", [f"{cancelled_in} 2", "report 0"])
+
+
+@both
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_parent_that_is_done_takes_the_result_of_a_child_that_had_failed(
+    client: Client, form: Form, strict: bool
+) -> None:
+    faults, paid, children = {2}, list[int](), dict[int, int]()
+
+    def pay(item: int) -> None:
+        if item in faults:
+            raise synod.FatalError("declined")
+        paid.append(item)
+
+    async def handle(task: Any, wait: Any) -> int:
+        if task.body:
+            children[task.body] = task.id
+            await wait(task.step("pay", pay, task.body))
+            return 1
+        own = [await wait(task.spawn("work", item, name=f"customer {item}")) for item in (1, 2, 3)]
+        return int((await wait(task.gather(own, return_exceptions=True))).count(1))
+
+    task = client.queue.push("work").task
+    with working(client, form(handle), strict=strict):
+        assert ended(client, task).result == 2
+        faults.clear()
+        client.queue.retry(children[2])
+        assert ended(client, children[2]).state == "done"
+        assert "--again 'customer 2'" in " ".join(client.queue.why(task).because)
+        client.queue.retry(task, again=["customer 2"])
+        assert (ended(client, task).result, sorted(paid)) == (3, [1, 2, 3])
