@@ -134,6 +134,13 @@ pub fn is_undo(name: &str) -> bool {
     [OF_MONEY, OF_ALL, "cancel release revert"].iter().any(|starts| says(&words(name), starts))
 }
 
+/// Whether the name of a step says that it informs people, and pays nothing.
+pub fn only_tells(name: &str) -> bool {
+    let words = words(name);
+    says(&words, "progress report notif alert mail email log status summary message announce")
+        && !says(&words, PAYING)
+}
+
 /// Whether a step with this name undoes the one that has missed its answer, or looks its outcome up.
 ///
 /// One with other numbers in its name is for another item.

@@ -3,10 +3,12 @@
 A task that is done has made the payments of a run without outages. One whose items are independent must be done.
 """
 
+import asyncio
 import itertools
 import os
 import random
 from collections import Counter
+from contextlib import nullcontext, suppress
 from typing import Any
 
 import pytest
@@ -30,8 +32,7 @@ class Batch:
         self.items = range(dice.randint(3, 7))
         self.has_own_error, self.alerts, self.reports = (dice.random() < 0.5 for _ in range(3))
         self.declined = set(dice.sample(self.items, 2)) if self.shape == "fallback" else set()
-        # The first item shows what a round looks like.
-        self.faults = Counter(dice.choices(self.items[1:], k=dice.randint(1, 2)))
+        self.faults = Counter(dice.choices(self.items, k=dice.randint(1, 2)))
         self.cap, self.clock = dice.randint(2, len(self.items)), itertools.count()
         self.ledger = dict[str, list[int]]()
 
@@ -72,7 +73,7 @@ class Batch:
         for place, item in enumerate(due if self.shape == "by index" else ()):
             await wait(task.step(f"pay {place}", self.pay, [item]))
         if self.reports:
-            await wait(task.step("report", str, len(errors)))
+            await wait(task.step("report", lambda count: task.step_key, len(errors)))
         if errors:
             raise RuntimeError("items have failed") if self.has_own_error else ExceptionGroup("items", errors)  # noqa: F821
 
@@ -88,9 +89,10 @@ def test_a_batch_that_is_done_has_paid_what_is_due(client: Client, form: Form) -
     async def handle(task: Any, wait: Any) -> None:
         await batches[task.body].run(task, wait)
 
-    with working(client, form(handle)):
+    tasks = {seed: client.queue.push("work", seed, backoff_ms=0, attempts_max=6).task for seed in batches}
+    with working(client, form(handle), concurrency=8):
         for seed, batch in batches.items():
-            shown = ended(client, client.queue.push("work", seed, backoff_ms=0, attempts_max=6).task)
+            shown = ended(client, tasks[seed])
             ends.add((batch.shape, shown.state))
             assert len(batch.paid) == len(set(batch.paid)), seed
             if shown.state == "done":
@@ -98,6 +100,27 @@ def test_a_batch_that_is_done_has_paid_what_is_due(client: Client, form: Form) -
             else:
                 assert (batch.shape in INDEPENDENT, SAID in shown.history[-1].reason) == (False, True), seed
     assert {shape for shape, state in ends if state == "dead"} == {"all at once", "by index", "cap"}
+
+
+@pytest.mark.parametrize("attempts", [2, 3, 10])
+def test_a_failure_that_the_program_tolerates_keeps_no_other_from_its_repeat(client: Client, attempts: int) -> None:
+    faults = ["busy"]
+
+    def handle(task: synod.Task) -> None:
+        def pay() -> None:
+            if task.step_key and faults:
+                raise OSError(faults.pop())
+
+        with suppress(ValueError):
+            task.step("logo", int, "none")
+        try:
+            return task.step("pay 1", pay)
+        except OSError:
+            task.step("alert 1", lambda: task.step_key)
+        raise RuntimeError("an item has failed")
+
+    with working(client, handle):
+        assert ended(client, client.queue.push("work", backoff_ms=0, attempts_max=attempts).task).state == "done"
 
 
 def _first(shape: str) -> Batch:
@@ -221,6 +244,31 @@ def test_a_loop_that_catches_its_cancel_begins_no_later_item(
     assert (shown.state, calls[-2:]) == ("cancelled", [f"{cancelled_in} 2", "report 0"])
 
 
+@pytest.mark.parametrize("shape", ["single steps", "branches in a handler"])
+def test_a_rollback_with_the_function_of_the_work_is_no_later_item(client: Client, shape: str) -> None:
+    calls = list[str]()
+
+    async def handle(task: Any) -> None:
+        def scale(name: str) -> None:
+            calls.append(name)
+            client.queue.cancel(task.id) if name == "scale 50" else None
+
+        try:
+            for share in 10, 50, 100:
+                for what in ["scale"] if shape == "single steps" else ["scale", "verify"]:
+                    await task.step(f"{what} {share}", scale, f"{what} {share}")
+                await task.sleep("watch", 0)
+        except synod.TaskCancelled:
+            if shape != "single steps":
+                await asyncio.gather(task.step("scale 0", scale, "scale 0"))
+                raise
+        await task.step("scale 0", scale, "scale 0")
+
+    with working(client, handle, cancel_grace=600):
+        assert ended(client, client.queue.push("work").task).state == "cancelled"
+    assert calls[-2:] == ["scale 50", "scale 0"]
+
+
 @both
 @pytest.mark.parametrize("strict", [False, True])
 def test_a_parent_that_is_done_takes_the_result_of_a_child_that_had_failed(
@@ -250,3 +298,66 @@ def test_a_parent_that_is_done_takes_the_result_of_a_child_that_had_failed(
         assert "--again 'customer 2'" in " ".join(client.queue.why(task).because)
         client.queue.retry(task, again=["customer 2"])
         assert (ended(client, task).result, sorted(paid)) == (3, [1, 2, 3])
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("raises", ["the dead ones", "those that are retried", "all", "its own error"])
+def test_the_retry_of_a_parent_leaves_a_withdrawn_child_cancelled(client: Client, strict: bool, raises: str) -> None:
+    faults, paid, children = {3}, list[int](), dict[int, int]()
+
+    def handle(task: synod.Task) -> None:
+        if task.body:
+            children[task.body] = task.id
+            if task.body in faults:
+                raise synod.FatalError("declined")
+            if task.body == 2 and not paid[1:]:
+                client.as_agent("applicant").queue.cancel(task.id)
+            return task.step("pay", lambda: task.step("book", int) or paid.append(task.body))
+        own = [task.spawn("work", item) for item in (1, 2, 3)]
+        errors = [one for one in task.gather(own, return_exceptions=True) if one]
+        if errors := [one for one in errors if raises == "all" or one.state == "dead"]:
+            raise RuntimeError("some have failed") if raises == "its own error" else ExceptionGroup("items", errors)  # noqa: F821
+
+    task = client.queue.push("work", backoff_ms=0).task
+    with working(client, handle, strict=strict):
+        ended(client, task)
+        faults.clear()
+        if raises == "those that are retried":
+            client.queue.retry(children[3])
+            ended(client, children[3])
+        client.queue.retry(task)
+        assert (ended(client, task).state, paid) == ("dead" if raises == "all" else "done", [1, 3])
+        if raises == "all":
+            assert f"the first is {children[2]})" in " ".join(client.queue.why(task).because)
+            client.queue.retry(task)
+            assert (ended(client, task).state, paid) == ("done", [1, 3, 2])
+
+
+@pytest.mark.parametrize("key", ["exclusive", "hold"])
+def test_force_alone_does_not_pass_a_key_that_another_task_has_had_since(client: Client, key: str) -> None:
+    faults = {1}
+
+    def pay(item: int) -> None:
+        if item in faults:
+            faults.remove(item)
+            raise OSError("busy")
+
+    def handle(task: synod.Task) -> None:
+        errors = list[OSError]()
+        with task.hold("night") if key == "hold" else nullcontext():
+            for item in range(3):
+                try:
+                    task.step(f"pay {item}", pay, item)
+                except OSError as error:
+                    errors.append(error)
+            for error in errors:
+                raise error
+
+    terms = {"exclusive": "night"} if key == "exclusive" else {}
+    with working(client, handle, strict=True):
+        first, _ = (ended(client, client.queue.push("work", **terms).task).task for _ in range(2))
+        assert "has lost the key `night`" in client.queue.why(first).because[1]
+        with pytest.raises(synod.ConflictError, match=f"may be outdated.*retry {first} --force --keep"):
+            client.queue.retry(first, force=True)
+        client.queue.retry(first, force=True, keep=True)
+        assert ended(client, first).state == "done"

@@ -36,8 +36,8 @@ test("an error of the batch itself does not repeat a failure that a fallback has
   assert.deepEqual([state, paid()], ["done", ["cheque 1", "transfer 0", "transfer 2", "transfer 3"]]);
 });
 
-for (const cap of [2, 4])
-  test(`a repeat under a cap of ${cap} is no success if it has taken the place of a payment`, async (context) => {
+for (const [cap, isNested] of /** @type {const} */ ([[2, false], [2, true], [4, false]]))
+  test(`a repeat under a cap of ${cap}${isNested ? " with nested steps" : ""} is no success if it has taken the place of a payment`, async (context) => {
     const [{ synod }, { call, paid }] = [connect(), bankWith("read 1")];
     working(context, synod, async (task) => {
       const errors = [];
@@ -45,7 +45,8 @@ for (const cap of [2, 4])
       for (const item of [0, 1, 2, 3])
         try {
           await task.step(`read ${item}`, () => call(`read ${item}`));
-          if (left-- > 0) await task.step(`pay ${item}`, ({ key }) => call(`pay ${item}`, key));
+          const pay = (/** @type {string} */ name) => task.step(name, ({ key }) => call(`pay ${item}`, key));
+          if (left-- > 0) await (isNested ? task.step(`pay ${item}`, () => pay("bank")) : pay(`pay ${item}`));
         } catch (error) {
           errors.push(error);
           await task.step(`alert ${item}`, ({ key }) => key);
@@ -109,3 +110,30 @@ for (const cancelledIn of ["read", "pay", "notify"])
     const { state } = await ended(synod, (await synod.queue.push("work", null)).task);
     assert.deepEqual([state, calls.slice(-2)], ["cancelled", [`${cancelledIn} 2`, "close 2"]]);
   });
+
+test("one name serves the refunds of several items", async (context) => {
+  const [{ synod }, { call, paid }] = [connect(), bankWith("book inn", "book lodge")];
+  working(context, synod, async (task) => {
+    for (const hotel of ["inn", "lodge"]) {
+      await task.step(`charge ${hotel}`, ({ key }) => call("charge", key));
+      await task.step(`book ${hotel}`, () => call(`book ${hotel}`)).catch(() => task.step("refund", ({ key }) => call("refund", key)));
+    }
+  }, { strict: true });
+  const { state } = await ended(synod, (await synod.queue.push("work", null)).task);
+  assert.deepEqual([state, paid()], ["done", ["charge", "charge", "refund", "refund"]]);
+});
+
+test("the cleanup of an item runs after the cancel, also if only its name has a number", async (context) => {
+  const [{ synod }, stopped] = [connect(), /** @type {number[]} */ ([])];
+  working(context, synod, async (task) => {
+    for (const item of [1, 2, 3])
+      try {
+        await task.step("start", async () => void (item === 2 && (await synod.queue.cancel(task.id))));
+        await task.sleep("work", 0);
+      } finally {
+        await task.step(`stop ${item}`, () => stopped.push(item));
+      }
+  }, { cancelGraceMs: 600_000 });
+  const { state } = await ended(synod, (await synod.queue.push("work", null)).task);
+  assert.deepEqual([state, stopped], ["cancelled", [1, 2]]);
+});

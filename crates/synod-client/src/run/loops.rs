@@ -78,14 +78,20 @@ pub struct Misses {
     by_name: HashMap<String, Miss>,
     /// For each name, the site and the place of its newest call, unless that was refused.
     calls: HashMap<String, (Site, u64)>,
-    /// For each name, the place of its first call.
-    firsts: HashMap<String, u64>,
+    /// The series of the calls up to the first one that may need a compensation: it has used its key, or has not ended well.
+    pub first_series: Option<HashSet<String>>,
+    /// Whether a step has used its key.
+    pub has_keyed_step: bool,
     /// The names of the steps that return amounts or ids.
     counting: HashSet<String>,
     /// For each site and series of names, the first call that has met the cancel.
     cancelled_items: HashMap<(Site, String), Item>,
-    /// The call that has begun the newest item before the cancel, and the numbers in the name of the newest call.
-    opener: (Option<Item>, String),
+    /// The call that has begun the newest item before the cancel.
+    opener: Option<Item>,
+    /// Whether items have further steps after such a call. One that stands alone may be a cleanup.
+    has_followers: bool,
+    /// The words with digits in the name of the newest such call.
+    numbers: String,
     /// The calls that have spawned the children that are not gathered yet.
     spawns: HashMap<u64, Item>,
     /// Whether a compensation has ended well.
@@ -100,10 +106,21 @@ impl Misses {
         self.calls.remove(name);
     }
 
-    /// A step that came before the missed one belongs to its round, although it has a name such as `refund 7`.
-    fn is_compensation(&self, call: &Call, missed: &str) -> bool {
-        let first = |name| self.firsts.get(name);
-        doubts::is_undo(&call.key.name) && (call.must_end || first(&*call.key.name) > first(missed))
+    /// A step is none if its like came before anything to undo, although it has a name such as `refund 7`.
+    fn is_compensation(&self, Call { key, must_end, .. }: &Call) -> bool {
+        let is_first = || self.first_series.as_ref().is_none_or(|it| it.contains(&series(&key.name)));
+        doubts::is_undo(&key.name) && (*must_end || !is_first())
+    }
+
+    fn note_opener(&mut self, own: Item, is_alone: bool) {
+        let is_other = self.opener.as_ref().is_none_or(|it| series(&it.name) != series(&own.name));
+        let numbers = item(&own.name);
+        if numbers != self.numbers && is_alone {
+            (self.opener, self.has_followers) = (Some(own), self.has_followers && !is_other);
+        } else {
+            self.has_followers |= self.opener.is_some() && is_other;
+        }
+        self.numbers = numbers;
     }
 
     fn note_cancelled(&mut self, item: Item) {
@@ -124,7 +141,6 @@ impl Misses {
 
     /// The one that a step repeats, or whose round it begins again.
     pub fn take(&mut self, call: &Call, site: Site) -> Option<Miss> {
-        self.firsts.entry(call.key.name.clone()).or_insert(call.place);
         let previous = self.calls.insert(call.key.name.clone(), (site, call.place));
         self.by_name.remove(&call.key.name).or_else(|| {
             let (_, place) = previous.filter(|(other, _)| *other == site)?;
@@ -168,13 +184,10 @@ impl Run {
         let name = &call.key.name;
         let is_counting = self.with(|state| {
             let misses = state.replay.misses(&call.key.inside);
-            let mut left = std::mem::take(&mut misses.by_name);
-            misses.has_undone |= left.keys().any(|missed| misses.is_compensation(call, missed));
-            left.retain(|missed, miss| {
-                let may_settle = !doubts::is_undo(name) || misses.is_compensation(call, missed);
-                miss.is_cancel() || !(may_settle && doubts::settles(name, missed))
-            });
-            misses.by_name = left;
+            if !doubts::is_undo(name) || misses.is_compensation(call) {
+                misses.by_name.retain(|missed, miss| miss.is_cancel() || !doubts::settles(name, missed));
+                misses.has_undone |= doubts::is_undo(name);
+            }
             if doubts::shows_refusal(result) && !misses.counting.contains(name) {
                 misses.note_refusal(name);
             }
@@ -188,22 +201,24 @@ impl Run {
 
     /// Gives the cancel to the rest of a batch too, which is no compensation.
     pub(super) fn check_item(&self, call: &mut Call) {
-        self.with(|State { replay, .. }| {
-            let Some(own) = Item::of(call) else { return };
+        let Some(own) = Item::of(call) else { return };
+        self.with(|State { replay, warning, .. }| {
             let has_cancel = replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
-            let (is_alone, is_open) = (replay.is_idle(&call.key.inside), !replay.has_begun(&call.key));
+            let (is_alone, has_begun) = (replay.is_idle(&call.key.inside), replay.has_begun(&call.key));
             let misses = replay.misses(&call.key.inside);
             if !has_cancel {
-                let is_next = misses.opener.1 != item(&own.name);
-                misses.opener.1 = item(&own.name);
-                misses.opener.0 = (is_next && is_alone).then_some(own).or(misses.opener.0.take());
-                return;
+                return misses.note_opener(own, is_alone);
             }
-            let opener = misses.opener.0.as_ref();
-            let opener = opener.filter(|it| it.batch() == own.batch() && call.key.occurrence == 1);
-            let first =
-                misses.cancelled_items.get(&own.batch()).or(opener).filter(|_| is_open && !call.must_end);
-            if let Some(first) = first.filter(|first| first.name != call.key.name) {
+            let is_same = |it: &&Item| it.batch() == own.batch() && it.name != own.name && !has_begun && !call.must_end;
+            let first = misses.cancelled_items.get(&own.batch()).filter(is_same).or_else(|| {
+                let opener = misses.opener.as_ref().filter(|it| is_same(it) && call.key.occurrence == 1)?;
+                *warning = Some(format!(
+                    "a loop has come to a step like `{:.60}` after the cancel; let that pass, and make a compensation `shielded`",
+                    opener.name
+                ));
+                misses.has_followers.then_some(opener)
+            });
+            if let Some(first) = first {
                 (call.seen, call.is_shielded) = (first.seen, false);
             }
         });

@@ -455,6 +455,11 @@ impl Replay {
             scope.seen = scope.seen.max(order);
             let has_failed = self.records.get(key).is_some_and(|it| it.state == "failed");
             scope.shifts.note_outcome(&open.call.key, order, has_failed);
+            scope.misses.has_keyed_step |= self.records.get(key).is_some_and(|it| it.keyed);
+            if scope.misses.has_keyed_step || self.records.get(key).is_some_and(|it| it.state != "done") {
+                let names = scope.counts.keys().map(|(_, name)| synod_values::steps::series(name));
+                scope.misses.first_series.get_or_insert_with(|| names.collect());
+            }
             if scope.shield == 0
                 && open.call.key.kind != "child"
                 && self.records.get(key).is_some_and(|it| it.state != "done")

@@ -194,7 +194,8 @@ impl Run {
                 };
                 let mut record = match INSIDE.scope(call.key.path(), one).await {
                     Ok(Ok(result)) => {
-                        let keyed = has_read_key.load(Ordering::Relaxed);
+                        let keyed = has_read_key.load(Ordering::Relaxed)
+                            || self.with(|it| it.replay.misses(&Some(call.key.path())).has_keyed_step);
                         queue::Step {
                             result: Some(result),
                             release: options.release,

@@ -50,7 +50,7 @@ pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64
             "queue.step",
             json!({
                 "name": name, "inside": inside, "result": 1, "failed": !a, "retry_ms": b.then_some(ms), "last": c,
-                "in_doubt": b, "release": fence + roll(2), "discard": [roll(9), roll(9)],
+                "in_doubt": b, "keyed": c, "release": fence + roll(2), "discard": [roll(9), roll(9)],
             }),
         ),
         12..17 => {

@@ -100,6 +100,12 @@ export class Scope {
   readonly cancelledItems = new Map<string, Item>();
   /** The call that has begun the newest item before the cancel. */
   opener: Item | undefined;
+  /** Whether items have further steps after such a call. One that stands alone may be a cleanup. */
+  hasFollowers = false;
+  /** Whether a step in it has used its key. */
+  hasKeyedStep = false;
+  /** Those of its calls up to the first one that may need a compensation: it has used its key, or has not ended well. */
+  firstSeries?: Set<string>;
   /** The words with digits in the name of its newest such call. */
   numbers = "";
   shifts?: Shifts;

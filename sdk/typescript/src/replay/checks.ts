@@ -254,7 +254,8 @@ export class Checks {
           );
     }
     this.noteLostAnswers();
-    const displaced = replay.root.shifts?.displaced(task.id, replay.records);
+    // A framework resumes past its records.
+    const displaced = !replay.isAdapted && replay.root.shifts?.displaced(task.id, replay.records);
     if (displaced) this.run.abort(new FatalError(displaced));
     const hold = [...replay.waits].find(
       ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,

@@ -120,21 +120,37 @@ export function noteItem(call: Call, error: unknown, site = spawnSites.get(call)
     cancelledItems.set(seriesOf(call), { call, site });
 }
 
+function noteOpener(call: Call, site: Error): void {
+  const { scope } = call;
+  const numbers = call.name.match(/[\p{L}\d]*\d[\p{L}\d]*/gu)?.join(" ");
+  if (!numbers) return;
+  const isOther = !scope.opener || seriesOf(scope.opener.call) !== seriesOf(call);
+  if (numbers !== scope.numbers && !scope.calls.size)
+    [scope.opener, scope.hasFollowers] = [{ call, site }, scope.hasFollowers && !isOther];
+  else if (scope.opener && isOther) scope.hasFollowers = true;
+  scope.numbers = numbers;
+}
+
 /** Gives the cancel to the rest of a batch too, which is no compensation. True if this call belongs to it. */
-function checkItem({ terms, replay: { records } }: Run, call: Call, site: Error): boolean {
+function checkItem({ terms, checks, replay: { records } }: Run, call: Call, site: Error): boolean {
   const { scope, name } = call;
   if (call.seen < (records.cancel?.order ?? Infinity)) {
-    const numbers = terms.cancelGraceMs && name.match(/[\p{L}\d]*\d[\p{L}\d]*/gu)?.join(" ");
-    if (numbers && numbers !== scope.numbers && !scope.calls.size) scope.opener = { call, site };
-    scope.numbers = numbers || scope.numbers;
+    if (terms.cancelGraceMs) noteOpener(call, site);
     return false;
   }
+  if (call.mustEnd || records.byId.has(call.id)) return false;
   const isSame = (one?: Item) =>
     one && one.call.name !== name && seriesOf(one.call) === seriesOf(call) && isSameSite(site, one.site);
   const item = [scope.cancelledItems.get(seriesOf(call)), call.occurrence === 1 ? scope.opener : undefined].find(
     isSame,
   );
-  if (!item || call.mustEnd || records.byId.has(call.id)) return false;
+  if (!item) return false;
+  if (item === scope.opener) {
+    checks.note(
+      `a loop has come to a step like ${shown(item.call)} after the cancel; let that pass, and make a compensation \`shielded\``,
+    );
+    if (!scope.hasFollowers) return false;
+  }
   [call.seen, call.isShielded] = [item.call.seen, false];
   return true;
 }
@@ -176,21 +192,16 @@ export function noteMiss(
 export const lostAnswer = (step: { name: string }): string =>
   `${shown(step)} may have lost only its answer; check whether it had its effect`;
 
-/** A step that was called before the missed one belongs to its round, although it has a name such as `refund 7`. */
-function mayCompensate({ name, occurrence, mustEnd, scope }: Call, { call }: Miss): boolean {
-  if (!isUndo(name) || occurrence === 1 || mustEnd) return isUndo(name);
-  const names = [...scope.counts.keys()];
-  return names.indexOf(`step ${call.name}`) < names.indexOf(`step ${name}`);
-}
+/** A step is none if its like came before anything to undo, although it has a name such as `refund 7`. */
+const isCompensation = (call: Call): boolean =>
+  isUndo(call.name) && (call.mustEnd || !call.scope.firstSeries?.has(seriesOf(call)));
 
 export function noteResult(call: Call, terms: StepOptions, result: unknown): void {
   const { name, scope } = call;
-  for (const [label, miss] of scope.misses.size && maySettle(name) ? scope.misses : []) {
-    const undoes = mayCompensate(call, miss);
-    scope.hasUndone ||= undoes;
-    if (!(miss.error instanceof TaskCancelled) && (undoes || !isUndo(name)) && settles(name, miss.call.name))
-      scope.misses.delete(label);
-  }
+  const settling = scope.misses.size > 0 && (isUndo(name) ? isCompensation(call) : maySettle(name));
+  scope.hasUndone ||= settling && isUndo(name);
+  for (const [label, { error, call: missed }] of settling ? scope.misses : [])
+    if (!(error instanceof TaskCancelled) && settles(name, missed.name)) scope.misses.delete(label);
   if (isAmount(result)) scope.counting.add(name);
   else if (!scope.counting.has(name) && showsDoubt(result))
     scope.misses.set(labelOf(call, terms), { call, error: undefined, code: "", isFalse: result === false });
@@ -219,13 +230,12 @@ export function checkLoop(run: Run, call: Call, body: unknown, terms: StepOption
     run.checks.note(`${again}, and gets it again; let \`TaskCancelled\` pass, and make a compensation \`shielded\``);
   } else if (own?.isUnclear) stop(run, call, own);
   else if (own) stopAtKey(run, call, () => own);
-  else if (!previous || call.mustEnd) return;
-  else if (newestMiss && isRetrying(site) && !mayCompensate(call, newestMiss)) stop(run, call, newestMiss);
+  else if (!previous || call.mustEnd || isCompensation(call)) return;
+  else if (newestMiss && isRetrying(site)) stop(run, call, newestMiss);
   else if (misses.size && (isSameSite(site, previous.site) || isRetrying(site)))
     stopAtKey(run, call, () =>
       [...misses.values()].findLast(
-        (one) =>
-          one.call.seen > previous.seen && (hasFailed(one) || !(one.error || one.isFalse)) && !mayCompensate(call, one),
+        (one) => one.call.seen > previous.seen && (hasFailed(one) || !(one.error || one.isFalse)),
       ),
     );
 }

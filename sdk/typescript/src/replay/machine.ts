@@ -6,7 +6,7 @@
 // A first run and a replay differ only in what `Records` has at the start.
 
 import type { SuspendWait } from "../verbs/queue.js";
-import { type Call, type Kind, Scope, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
+import { type Call, type Kind, Scope, fieldsOf, idOf, isBookkeeping, isByInput, seriesOf } from "./call.js";
 import { type Outcome, Records, type Shown } from "./records.js";
 
 /** The most children in one `suspend`. The others are sent when these have ended. */
@@ -135,6 +135,11 @@ export class Replay {
     const { order, record } = this.ready.get(call)!;
     call.scope.seen = Math.max(call.scope.seen, order);
     call.scope.shifts?.noteOutcome(call, order, record);
+    call.scope.hasKeyedStep ||= Boolean(record.keyed);
+    if (call.scope.hasKeyedStep || record.state !== "done")
+      call.scope.firstSeries ??= new Set(
+        [...call.scope.counts.keys()].map((id) => seriesOf({ name: id.replace(/^\S+ /, "") })),
+      );
     call.scope.followsStep = record.kind === "step";
     if (record.state !== "done" && call.kind !== "child") call.scope.shield ||= SHIELDED_MAX + 1;
     call.stage = "delivered";

@@ -277,7 +277,7 @@ class Tries {
     if (run.isTroubled(step.scope.path!)) fields = undefined;
     step.hasEnded = !step.branch.isDropped;
     for (const inner of step.scope.calls) run.withdraw(inner);
-    const keyed = (call.hasReadKey && !fields?.failed) || undefined;
+    const keyed = ((call.hasReadKey || step.scope.hasKeyedStep) && !fields?.failed) || undefined;
     return fields && { ...fields, keyed, tookMs: Math.round(performance.now() - began) };
   }
 

@@ -69,6 +69,7 @@ impl Queues {
         let mut reply =
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
         for &task in &cancel.tasks {
+            self.note_withdrawn(cx, task);
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
                 if row.state == State::Dead && !cancel.force && cancel.replaced_by.is_none() {
@@ -178,13 +179,14 @@ impl Queues {
                 None => {}
             }
             let before = (asks && (retry.force || is_chosen)).then(|| self.reopened(task));
+            if !retry.force || !retry.keep && self.needs_keep(task, cx.settings.rules()) {
+                self.check_lost_keys(task, cx.settings.rules())?;
+            }
             if retry.force {
                 self.reopen_by_force(task, cx.settings.rules());
                 if retry.keep {
                     self.withdraw_cancel(task, cx.settings.rules());
                 }
-            } else {
-                self.check_lost_keys(task, cx.settings.rules())?;
             }
             if is_redone {
                 self.warn_parent(task, cx.settings.rules());

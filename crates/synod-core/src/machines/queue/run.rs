@@ -43,6 +43,7 @@ mod transcript;
 mod turn;
 mod undone;
 mod wait;
+mod withdrawn;
 
 pub(super) use cancel::UNFOLLOWED;
 pub(super) use question::check_details;

@@ -294,27 +294,30 @@ impl Step<'_> {
         order.map_or(Ok(()), |order| self.scope.note_failure(Failed { kind, order, status, is_replayed }))
     }
 
-    async fn check_input(&self, recorded: Option<&StepsStep>, input: u64) -> Result<(), Failure> {
-        if recorded.and_then(|it| it.input).is_none_or(|known| known == input) {
-            return Ok(());
-        }
+    /// Compares a call with its record. False if the task is given back.
+    async fn check_input(&self, recorded: Option<&StepsStep>, input: u64) -> Result<bool, Failure> {
+        let Some(record) = recorded.filter(|it| it.input.is_some_and(|known| known != input)) else {
+            return Ok(true);
+        };
         let Step { task, kind, name, .. } = *self;
         let about = self
             .space
             .send(&queue::Steps { task, all: true, brief: true, limit: Some(1), ..Default::default() })
             .await?;
         if about.warnings.iter().any(|it| it.contains(steps::REOPENED)) {
-            if recorded.is_some_and(|it| it.keyed) && about.warnings.iter().all(|it| it != steps::KEPT) {
-                self.check_outdated().await?;
+            let is_open = record.keyed
+                && !synod_client::doubts::only_tells(name)
+                && about.warnings.iter().all(|it| it != steps::KEPT);
+            if is_open && !self.check_outdated(record.order, input).await? {
+                return Ok(false);
             }
-            return self
-                .warn(format!("`{name:.60}` keeps its record, although it now has another input"))
-                .await;
+            self.warn(format!("`{name:.60}` keeps its record, although it now has another input")).await?;
+            return Ok(true);
         }
         let text = format!(
             "the {kind} `{name}` was recorded with another input; code between steps must be deterministic"
         );
-        self.depart(text).await
+        self.depart(text).await.map(|()| true)
     }
 
     /// Warns that a replay may go wrong. Under `--strict` the task is dead then.

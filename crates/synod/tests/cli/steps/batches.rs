@@ -170,12 +170,14 @@ fn script(house: &House, flags: &[&str], faults: &str, script: &str) {
 
 #[test]
 fn a_script_does_not_take_an_old_payment_for_one_with_other_items() {
-    for (time, is_stopped) in [("", true), ("$SYNOD_ATTEMPT", false)] {
+    for (name, time, is_stopped) in
+        [("pay all", "", true), ("pay all", "$(date +%s)", false), ("report", "", false)]
+    {
         let house = &House::open();
         let task = push(house);
         let batch = format!(
-            r#"status=0; for n in 0 1 2; do call "read $n" {time} && due="$due $n" || status=9; done
-            pay "pay all" $due; exit $status"#
+            r#"status=0; for n in 0 1 2; do call "read $n" && due="$due $n" || status=9; done
+            pay "{name}" $due {time}; exit $status"#
         );
         script(house, &[], "read 1\n", &batch);
         assert_eq!(house.ask(&format!("queue show {task}")).to_string().contains(OUTDATED), is_stopped);
@@ -184,7 +186,7 @@ fn a_script_does_not_take_an_old_payment_for_one_with_other_items() {
             script(house, &[], "", &batch);
         }
         assert_eq!(house.ask(&format!("queue show {task}"))["state"], "done");
-        assert_eq!(house.lines("paid"), ["pay all"]);
+        assert_eq!(house.lines("paid"), [name]);
     }
 }
 

@@ -52,6 +52,10 @@ CONTROL: list[type[BaseException]] = [LeaseLostError]
 DISCARDS_MAX = 100
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
+INPUT = "(input)"
+"""The name of the step that notes the new input of an outdated one."""
+CLOCK_TICK = 1.0
+"""After this time a timestamp differs, in seconds."""
 UNDOES = "undoes"
 """Marks the failure of a step inside of which a call has followed the cancel, and has failed."""
 
@@ -96,13 +100,28 @@ async def _outcome(run: Run, call: Call) -> Fields:
         and not run.replay.is_adapted
     ):
         if reason := call.scope.shifts.outdated(run.task.id, run.records, call.key, record):
-            run.abort(StepError(reason))
-            run.check()
+            await _check_input(run, call, record, reason)
         if run.records.is_out_of_turn:
             run._note(f"`{call.key.name:.60}` keeps its record, although it now has another input")
         run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
         run.check()
     return record
+
+
+async def _check_input(run: Run, call: Call, record: Fields, reason: str) -> None:
+    """End the task if a further replay gives the step the same new input. Otherwise that has a time or a token."""
+    key = Key("", "step", INPUT, record["order"])
+    if not (noted := run.records.by_key.get(key)):
+        await run.blocking(lambda: time.sleep(CLOCK_TICK))
+        if not run.is_over:
+            mark = run.command("step", name=INPUT, occurrence=key.occurrence, input=call.input, seen=0)
+            run.last_words += [mark, run.command("release")]
+            run.abort(None)
+    elif noted.get("input") == call.input:
+        run.abort(StepError(reason))
+    else:
+        call.scope.shifts.is_volatile = True
+    run.check()
 
 
 def _check_shift(run: Run, call: Call) -> None:
@@ -325,7 +344,7 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         ("release", options.release),
         ("took_ms", took_ms),
         ("settled", scope.settled),
-        ("keyed", scope.has_key_inside and "failed" not in fields),
+        ("keyed", (scope.has_read_key or scope.has_keyed_step) and "failed" not in fields),
     ):
         if own:
             fields[field] = own

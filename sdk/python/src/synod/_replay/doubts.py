@@ -33,6 +33,7 @@ FAILED = {"error", "failed", "failure", "timeout", "unknown"}
 OF_MONEY, OF_ALL = ("refund", "void", "revers"), ("undo", "rollback", "compensat")
 UNDOING = (*OF_MONEY, *OF_ALL, "cancel", "release", "revert")
 PAYING = ("pay", "charg", "debit", "bill")
+TELLING = ("progress", "report", "notif", "alert", "mail", "email", "log", "status", "summary", "message", "announce")
 LOOKING = {"look", "lookup", "find", "check", "verify", "reconcile"}
 OUTCOMES = {"status", "state", "result", "outcome", "the", "for"}
 """The other words in the name of a lookup. A further one, as in `check debit mandate`, names another subject."""
@@ -105,6 +106,12 @@ def _words(name: str) -> list[str]:
 def is_undo(name: str) -> bool:
     """Whether the name of a step says that it undoes something."""
     return any(word.startswith(UNDOING) for word in _words(name))
+
+
+def only_tells(name: str) -> bool:
+    """Whether the name of a step says that it informs people, and pays nothing."""
+    words = _words(name)
+    return any(word.startswith(TELLING) for word in words) and not any(word.startswith(PAYING) for word in words)
 
 
 def settles(name: str, missed: str) -> bool:

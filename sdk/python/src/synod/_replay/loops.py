@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import functools
 import inspect
-import itertools
 import re
 import sys
 from collections.abc import Callable
@@ -19,7 +18,7 @@ from .._errors import FatalError, Refusal, SynodError
 from .._values.providers import chain
 from .._values.types import sendable
 from . import claims, doubts, nodes, repeats, reruns, warned
-from .items import Items
+from .items import Items, series
 from .records import CANCEL, IN_DOUBT, UNCLEAR, is_marked, is_unclear
 from .run import Run
 from .steps import LOST_ANSWER, Call, Fields, Key, Made, Miss, Scope, StepError, checksum, data_of
@@ -183,24 +182,16 @@ def note_failure(run: Run, call: Call, function: Any, digest: str | None, record
         call.scope.newest_miss = miss if is_marked(record) else None
 
 
-def _undoable(call: Call) -> set[str]:
-    """Return the names of the misses for which a step with a name such as `refund 7` may compensate.
-
-    One that was called before the missed step belongs to its round instead.
-    """
-    missed = set(call.scope.misses.copy())
-    if call.key.occurrence == 1 or _is_in_handler(call):
-        return missed
-    earlier = itertools.takewhile(lambda one: one != ("step", call.key.name), call.scope.counts.copy())
-    return missed & {name for _, name in earlier}
+def _is_of_round(call: Call) -> bool:
+    """Whether a step with a name such as `refund 7` is no compensation: its like came before anything to undo."""
+    return series(call.key.name) in (call.scope.first_series or ()) and not _is_in_handler(call)
 
 
 def note_result(call: Call, function: Any, digest: str | None, result: Any) -> None:
     scope, name = call.scope, call.key.name
-    if scope.misses and doubts.may_settle(name):
-        undone = _undoable(call) if (is_undo := doubts.is_undo(name)) else set()
-        scope.has_undone |= bool(undone)
-        _keep(scope, lambda missed, _: (is_undo and missed not in undone) or not doubts.settles(name, missed))
+    if scope.misses and doubts.may_settle(name) and not (doubts.is_undo(name) and _is_of_round(call)):
+        scope.has_undone |= doubts.is_undo(name)
+        _keep(scope, lambda missed, _: not doubts.settles(name, missed))
     if doubts.is_amount(result):
         scope.counting.add(name)
     elif name not in scope.counting and doubts.shows_doubt(result):
@@ -235,8 +226,10 @@ def check_item(run: Run, call: Call, function: Any = None) -> bool:
     items = call.scope.items = call.scope.items or Items()
     if not cancel or call.seen < cancel["order"]:
         items.note_call(call, _code(function))
-    item = cancel and call.seen >= cancel["order"] and items.earlier(call, _code(function))
-    if not item or call.key in run.records.by_key or _is_in_handler(call):
+        return False
+    if call.key in run.records.by_key or call.is_of_handler or _is_in_handler(call):
+        return False
+    if not (item := items.earlier(call, _code(function), run._note)):
         return False
     call.seen, call.is_shielded = item.seen, False
     return True
@@ -273,14 +266,14 @@ def _check_round(run: Run, made: Made, newest: Miss | None) -> None:
     previous = run.records.by_key.get(key := call.key._replace(occurrence=call.key.occurrence - 1))
     if not previous or previous.get("input") != call.input or _is_in_handler(call):
         return
+    if doubts.is_undo(call.key.name) and not _is_of_round(call):
+        return
     if key in call.scope.refused or (previous["state"] == "failed" and not is_unclear(previous)):
         return
 
-    others = {call.key.name, *(_undoable(call) if doubts.is_undo(call.key.name) else ())}
-
     def is_of_round(miss: Miss) -> bool:
         return (
-            miss.made.call.key.name not in others
+            miss.made.call.key.name != call.key.name
             and miss.how in (FAILED, RETURNED)
             and _agree(miss.made.values, made.values)
         )

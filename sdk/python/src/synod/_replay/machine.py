@@ -13,6 +13,7 @@ import itertools
 from collections.abc import Iterable
 from enum import Enum, auto
 
+from .items import series
 from .nodes import has_owner, node_of, visit
 from .records import CANCEL, CHECKPOINT, Outcome, Records, key_of
 from .steps import Call, Fields, Key, Scope, Stage
@@ -174,6 +175,9 @@ class Replay:
         call.stage, call.scope.seen = Stage.DELIVERED, max(call.scope.seen, number)
         del call.scope.calls[call]
         call.scope.shifts.note_outcome(call.key, number, record)
+        call.scope.has_keyed_step |= bool(record.get("keyed"))
+        if call.scope.first_series is None and (call.scope.has_keyed_step or record["state"] != "done"):
+            call.scope.first_series = {series(name) for _, name in call.scope.counts}
         call.scope.follows_step = record["kind"] == "step"
         if record["state"] != "done" and call.key.kind != "child":
             call.scope.raise_shield()

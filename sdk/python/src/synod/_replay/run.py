@@ -7,6 +7,7 @@ A task makes its run when it has records or makes its first call, so plain tasks
 from __future__ import annotations
 
 import functools
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -190,7 +191,7 @@ class Run:
             raise StepError(f"the name of a {kind} is a text of 1 to {NAME_MAX} bytes, not {name!r:.60}")
         with self.changed:
             call = self._count(kind, name, input)
-        call.input = input
+        call.input, call.is_of_handler = input, sys.exc_info()[1] is not None
         return call
 
     def _count(self, kind: str, name: str, input: int | None) -> Call:

@@ -22,6 +22,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, NamedTuple
 
+from .doubts import only_tells
 from .items import NUMBERED, series
 
 if TYPE_CHECKING:
@@ -75,8 +76,8 @@ class Shifts:
         self._firsts: dict[str, int] = {}
         self._lasts: dict[str, int] = {}
         """The position of the first call with each name, and of the last one with each stem."""
-        self._is_volatile = False
-        """Whether an input has differed before any repeat: the program passes something like the time."""
+        self.is_volatile = False
+        """Whether an input differs in each run."""
         self._newest: tuple[int, Key] | None = None
         """Its newest outcome. With branches only repeats count, because the others come in any order."""
         self._is_behind = self._has_failed = self._is_parallel = False
@@ -114,8 +115,6 @@ class Shifts:
         self._is_parallel |= bool(call.scope.calls)
         self._openers.update((self._forked, key.name) if self._forked else ())
         self._forked = key.name
-        is_other = call.input is not None and record.get("input") != call.input
-        self._is_volatile |= is_other and "input" in record and not self._repeats
         if record.get("reopened") or (records.is_out_of_turn and "tries" in record):
             self._repeats[key] = None
             self._mended += [key] * (record.get("restarts", 0) < FORGOTTEN)
@@ -130,6 +129,7 @@ class Shifts:
             return None
         if has_order and self._is_swapped(records, key, record):
             return _reason(key, next(iter(self._repeats)))
+        is_other = call.input is not None and record.get("input") != call.input
         if is_other and (key.name, call.input) in self._older:
             return self._older[key.name, call.input]
         jump = self._jumps.get(key.name)
@@ -147,7 +147,7 @@ class Shifts:
 
     def outdated(self, task: int, records: Records, key: Key, record: Fields) -> str | None:
         """Take a call whose record has another input. Return the reason if the run must not go on."""
-        if not record.get("keyed") or self._is_volatile or records.is_kept:
+        if not record.get("keyed") or self.is_volatile or records.is_kept or only_tells(key.name):
             return None
         newer = (one for one in self._mended if records.by_key.get(one, {}).get("order", 0) > record["order"])
         if not (repeat := next(newer, None)):

@@ -146,6 +146,10 @@ class Scope:
     has_read_key: bool = False
     has_key_inside: bool = False
     """Whether it, or a step inside of it, has read its key."""
+    has_keyed_step: bool = False
+    """The same as far as records tell, so also in a replay."""
+    first_series: set[str] | None = None
+    """Those of its calls up to the first one that may need a compensation: it has used its key, or has failed."""
     has_undone: bool = False
     """Whether a compensation in it has ended well."""
     final_failure: int = 0
@@ -262,6 +266,8 @@ class Call:
     """Whether a cancel waits for its end."""
     must_end: bool = False
     """Whether the program itself has shielded it, or a step around it."""
+    is_of_handler: bool = False
+    """Whether the program has made it in the handler of an exception. It may be awaited elsewhere."""
     has_retries: bool = False
     """Whether it has the option `retries`, or a step around it."""
     is_adapted: bool = False

@@ -36,7 +36,8 @@ def note_lost_answers(run: Run) -> None:
 
 def check_end(run: Run) -> None:
     """Report the effects that a function which has returned does not know of."""
-    if reason := run.replay.root.shifts.displaced(run.task.id, run.records):
+    # A framework resumes past its records.
+    if not run.replay.is_adapted and (reason := run.replay.root.shifts.displaced(run.task.id, run.records)):
         run.abort(StepError(reason))
     note_lost_answers(run)
     for record in run.records.abandoned():

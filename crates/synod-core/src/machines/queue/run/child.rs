@@ -157,8 +157,9 @@ impl Queues {
         let reason = self.history(task).pop().map(|attempt| attempt.reason).filter(|_| state != State::Done);
         let usage = self.tables.used.get(task).map(|used| Usage::of(&used.total));
         let Some(row) = self.tables.steps.edit(&(parent, step)).filter(|row| row.is_open()) else { return };
-        let is_redone = row.details.as_ref().is_some_and(|it| it.is_redone);
-        let details = Details { child: Some(task), reason, usage, is_redone, ..Details::default() };
+        let Details { is_redone, is_withdrawn, .. } = row.details.take().map(|it| *it).unwrap_or_default();
+        let details =
+            Details { child: Some(task), reason, usage, is_redone, is_withdrawn, ..Details::default() };
         (row.at, row.details) = (now, Some(Box::new(details)));
         row.state = match state {
             State::Done => StepState::Done,

@@ -2,11 +2,16 @@
 //!
 //! A program that ends with an error of its own does not say which failures it means.
 //! A step with an idempotency key may have done the work of the failed one, so the other failures are repeated first.
+//! That step may also be a mere alert, and the other failures may be permanent ones that the program tolerates.
+//! So the replaced ones follow in the end, as in release 0.3.
 
 use super::super::*;
 use super::reopen::Failure;
 use std::collections::{BTreeMap, BTreeSet};
 use synod_values::steps::{item, series};
+
+/// How often the other failures are tried before the replaced ones follow.
+const TRIES_MAX: u32 = 3;
 
 fn is_keyed(row: &StepRow) -> bool {
     row.details.as_ref().is_some_and(|it| it.is_keyed)
@@ -18,12 +23,21 @@ fn stem(row: &StepRow) -> (&Option<Box<str>>, &str) {
 }
 
 impl Queues {
-    /// Leaves out the failures that a fallback has replaced, unless there are no others.
-    pub(super) fn spare_replaced(&self, task: Serial, failures: &mut Vec<Failure>) {
-        let replaced = self.replaced_failures(task);
-        if failures.iter().any(|it| !replaced.contains(&it.number)) {
+    /// Leaves out the failures that a fallback has replaced, while the repeat of another one may be enough. True if there are any.
+    pub(super) fn spare_replaced(&self, task: Serial, failures: &mut Vec<Failure>, is_forced: bool) -> bool {
+        let replaced = if failures.len() > 1 { self.replaced_failures(task) } else { BTreeSet::new() };
+        // The last attempt repeats all.
+        let attempts = self.tables.tasks.get(task).map_or(0, |row| u32::from(row.attempts_max));
+        let most = TRIES_MAX.min(attempts.saturating_sub(1));
+        let is_hopeful = |failure: &Failure| {
+            let details = self.tables.steps.get(&(task, failure.number)).and_then(|row| row.details.as_ref());
+            is_forced || details.is_some_and(|it| it.is_last || it.tries.is_some_and(|tries| tries < most))
+        };
+        let count = failures.len();
+        if failures.iter().any(|it| !replaced.contains(&it.number) && is_hopeful(it)) {
             failures.retain(|it| !replaced.contains(&it.number));
         }
+        failures.len() < count
     }
 
     /// Either its item has gone on to another step with a key, or such a step is called only directly after failures.

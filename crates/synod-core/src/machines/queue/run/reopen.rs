@@ -28,7 +28,7 @@ const CAUSES_MAX: usize = 1_000;
 pub(super) struct Failure {
     pub number: u32,
     order: Option<u32>,
-    causes: Vec<u32>,
+    pub causes: Vec<u32>,
     is_followed: bool,
     needs_operator: bool,
     /// Whether what follows it is taken for a compensation, also without `strict`.
@@ -72,7 +72,7 @@ pub(in super::super) fn unhandled(fail: &Fail<'_>, rules: Rules) -> Vec<u32> {
 }
 
 /// These outcomes, and the inner failures that have caused them.
-fn with_causes(failures: &[Failure], orders: impl IntoIterator<Item = u32>) -> BTreeSet<u32> {
+pub(super) fn with_causes(failures: &[Failure], orders: impl IntoIterator<Item = u32>) -> BTreeSet<u32> {
     let mut all: BTreeSet<u32> = orders.into_iter().collect();
     // A cause is recorded before the step around it.
     for failure in failures.iter().rev() {
@@ -88,7 +88,7 @@ impl Failure {
         self.is_of_saga && self.is_followed
     }
 
-    fn is_in(&self, orders: &BTreeSet<u32>) -> bool {
+    pub fn is_in(&self, orders: &BTreeSet<u32>) -> bool {
         self.order.is_some_and(|order| orders.contains(&order))
     }
 }
@@ -162,6 +162,7 @@ impl Queues {
         let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
         let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
         failures.retain(|failure| !failure.is_followed || !how.is_strict && failure.is_in(&escaped));
+        self.spare_withdrawn(task, &mut failures);
         failures
     }
 
@@ -176,6 +177,7 @@ impl Queues {
             let rest = if is_cut { self.rest_of_batches(task, &failures, &escaped) } else { Vec::new() };
             let escaped = with_causes(&failures, escaped.into_iter().chain(rest));
             failures.retain(|failure| failure.is_in(&escaped));
+            self.spare_withdrawn(task, &mut failures);
             self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
@@ -184,7 +186,8 @@ impl Queues {
         self.with_course(task, |course| course.has_given_up = false);
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
             let mut failures = self.failures(task, "", false, rules);
-            self.spare_replaced(task, &mut failures);
+            self.spare_withdrawn(task, &mut failures);
+            self.spare_replaced(task, &mut failures, true);
             self.reopen_all(task, &failures);
         }
     }
@@ -314,19 +317,23 @@ impl Queues {
         if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {
             return Sequel::Fatal;
         }
-        if is_own {
-            self.spare_replaced(task, &mut failures);
-        }
+        self.spare_withdrawn(task, &mut failures);
+        let spares = !is_explained && self.spare_replaced(task, &mut failures, false);
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
             self.note_needs_force(task, stays);
         }
         failures.retain(|failure| !failure.needs_force());
         failures.retain(|failure| before.is_retried || !(failure.needs_operator || fail.fatal));
+        // A failure that has come again is not followed, so the task does not count as stuck.
+        if before.has_spared && !(spares || is_own || is_explained || fail.strict) {
+            self.reopen_all(task, &failures);
+            self.with_course(task, |course| course.has_spared = false);
+        }
         if !is_own || !before.is_stuck || fail.strict || failures.is_empty() {
             return Sequel::Usual;
         }
         self.reopen_all(task, &failures);
-        self.with_course(task, |course| course.is_stuck = false);
+        self.with_course(task, |course| (course.is_stuck, course.has_spared) = (false, spares));
         Sequel::Free
     }
 }

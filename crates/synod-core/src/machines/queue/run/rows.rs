@@ -83,6 +83,8 @@ record! {
         has_doubted: bool,
         /// The series of the names of the failed items that an operator has repeated.
         batches: Vec<Box<str>>,
+        /// Whether the failures that a fallback has replaced were left out when the others were reopened.
+        has_spared: bool,
     }
     /// A payload in the log.
     #[derive(Copy)]
@@ -150,6 +152,8 @@ record! {
         place: Option<u32>,
         /// Whether it has succeeded, and has used its idempotency key.
         is_keyed: bool,
+        /// Whether a cancel has named its child, and has not come from this task.
+        is_withdrawn: bool,
     }
     /// The step that spawned a task.
     #[derive(Copy)]

@@ -291,6 +291,9 @@ impl Queues {
         } else if self.state_of(task) == Some(State::Cancelled) {
             self.opened(task).why_failed_after_cancel(task, say);
         }
+        if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
+            self.opened(task).why_withdrawn(task, view.settings.rules(), say);
+        }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));
     }
 

@@ -180,8 +180,9 @@ impl Queues {
             return first.map_or(Ok(()), |(_, row)| self.check_pushed_key(task, &row.name, rules));
         };
         Err(refusal::conflict(format!(
-            "task {task} has lost the key `{}`, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} --force`; otherwise {}",
+            "task {task} has lost the key `{}`, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} {}`; otherwise {}",
             hold.name,
+            self.past_lost_keys(task, rules),
             advice(task, hold)
         )))
     }
@@ -202,11 +203,21 @@ impl Queues {
         let retried = self.turns_with(key, Serial(0)..=task).filter(|other| since(*other) > since(task));
         match later.chain(line.map(|(_, member)| member.0)).chain(retried).find(|other| *other != task) {
             Some(next) if rules.guards_all_keys() && !goes_on => Err(refusal::conflict(format!(
-                "task {task} has lost the key `{key}` to task {next}, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} --force`; otherwise undo the effects of its steps, and repeat them with `synod queue retry {task} --from '{}'`",
+                "task {task} has lost the key `{key}` to task {next}, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} {}`; otherwise undo the effects of its steps, and repeat them with `synod queue retry {task} --from '{}'`",
+                self.past_lost_keys(task, rules),
                 first.replace('\'', r"'\''")
             ))),
             _ => Ok(()),
         }
+    }
+
+    /// Whether `force` alone says nothing about lost keys, because the task needs it for a failure that stays.
+    pub(in super::super) fn needs_keep(&self, task: Serial, rules: Rules) -> bool {
+        self.has_given_up(task) && rules.asks_before_retries()
+    }
+
+    fn past_lost_keys(&self, task: Serial, rules: Rules) -> &'static str {
+        if self.needs_keep(task, rules) { "--force --keep" } else { "--force" }
     }
 
     /// Lets a hold that has taken its key again wait once more. Without its record, a replay would stop at the first hold.

@@ -153,7 +153,7 @@ impl Queues {
         }
         if self.history(task).last().is_some_and(|last| last.reason.contains(OUTDATED)) {
             return format!(
-                "a recorded effect is outdated; once you have checked or corrected that, {}; a report can be sent again with `--again STEP` instead",
+                "a recorded effect is outdated; once you have checked or corrected that, {}; a step that may have its effect twice can run again with `--again STEP` instead",
                 plain(" --keep")
             );
         }
@@ -166,6 +166,9 @@ impl Queues {
             return format!("its parent has gone on without it; see `synod why {parent}`{own}");
         }
         if self.has_given_up(task) && rules.forces_strict_tasks() {
+            if let Err(no) = self.check_lost_keys(task, rules) {
+                return format!("{}; go on only if it has also undone nothing", no.text);
+            }
             return format!(
                 "if it has undone nothing, {}, which repeats the failed steps with their keys; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
                 plain(" --force")

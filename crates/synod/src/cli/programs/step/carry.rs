@@ -59,7 +59,9 @@ impl Step<'_> {
         self.check_shift(recorded.as_ref(), input).await?;
         self.check_loop(&matches.words("cmd"), input, recorded.is_none()).await?;
         if let Some(recorded) = recorded.filter(|it| !it.reopened) {
-            self.check_input(Some(&recorded), input).await?;
+            if !self.check_input(Some(&recorded), input).await? {
+                return Ok(Exit::Status(SUSPENDED));
+            }
             return self.replay(recorded, kind).await;
         }
         super::loops::check_key(&matches.words("cmd"))?;

@@ -7,9 +7,10 @@ use super::{Failed, Kind, Scope, Step, is_strict};
 use crate::cli::common::exit::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::collections::HashSet;
 use std::fs;
 use synod_client::verbs::queue::full::{self as queue, StepsStep};
-use synod_client::{Space, doubts};
+use synod_client::{Space, doubts, steps};
 
 const VARIABLE: &str = "SYNOD_STEP_KEY";
 /// One line for each [`Called`].
@@ -102,12 +103,14 @@ fn still_open<'a>(
     failures: &[Failed],
 ) -> Option<Open<'a>> {
     let mut open = Vec::from_iter(own);
-    let first = |name: &str| calls.iter().position(|it| it.name == name);
+    // A step is no compensation if its like came before anything to undo, although it has a name such as `refund 7`.
+    let last = calls.iter().position(|it| it.has_key).map_or(calls.len(), |at| at + 1);
+    let first = calls[..last].iter().filter(|it| it.failures == 0).map(|it| steps::series(&it.name));
+    let first: HashSet<_> = first.collect();
     for (call, next) in calls.iter().zip(calls.iter().skip(1)).skip(at + 1) {
         if next.failures <= call.failures {
-            // A step that came before the missed one belongs to its round, although it has a name such as `refund 7`.
-            let is_of_round = |missed| doubts::is_undo(&call.name) && first(&call.name) < first(missed);
-            open.retain(|(missed, _)| !doubts::settles(&call.name, missed) || is_of_round(missed));
+            let is_of_round = doubts::is_undo(&call.name) && first.contains(&steps::series(&call.name));
+            open.retain(|(missed, _)| is_of_round || !doubts::settles(&call.name, missed));
         } else if call.has_key || !polls(&call.name) {
             open.push((&call.name, failures.get(call.failures).map(|it| it.order)));
         }

@@ -4,9 +4,10 @@
 //! One of them stops the script if that record has its command, or has followed a call that was made only afterwards.
 
 use super::waits::has_active_branch;
-use super::{Scope, Step};
+use super::{Scope, Step, release};
 use crate::cli::common::exit::Failure;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 use synod_client::steps;
 use synod_client::verbs::queue::full::{self as queue, StepsStep};
 
@@ -16,6 +17,12 @@ const MADE: &str = "made";
 const JUMPS: &str = "jumps";
 /// The highest number of the records so far. That of a repeated step is above all of them.
 const NEWEST: &str = "newest";
+/// Exists if a command differs in each run.
+const VOLATILE: &str = "volatile";
+/// The name of the step that notes the new command of an outdated one.
+const INPUT: &str = "(input)";
+/// After this time a timestamp differs.
+const CLOCK_TICK: Duration = Duration::from_secs(1);
 /// How many sleeps can lie between two steps.
 const BETWEEN_MAX: u64 = 20;
 
@@ -30,7 +37,6 @@ struct Made {
     is_repeat: bool,
     /// Whether it has been tried again after a failure, in this run or an earlier one.
     is_mended: bool,
-    has_other_input: bool,
     follows_failure: bool,
 }
 
@@ -64,8 +70,7 @@ impl Step<'_> {
         let is_mended = recorded.is_some_and(|it| {
             it.reopened && it.restarts < Some(steps::FORGOTTEN) || it.tries.is_some() && it.state == "done"
         });
-        let has_other_input = recorded.and_then(|it| it.input).is_some_and(|known| known != input);
-        add(&self.scope, MADE, &Made { id, number, is_repeat, is_mended, has_other_input, follows_failure })?;
+        add(&self.scope, MADE, &Made { id, number, is_repeat, is_mended, follows_failure })?;
         let jumps: Vec<Jump> = lines(&self.scope, JUMPS);
         let newest = self.scope.read(NEWEST).and_then(|it| it.parse().ok()).unwrap_or(0);
         if let Some(own) = is_repeat.then_some(u64::MAX).or(number).filter(|own| *own > newest) {
@@ -100,20 +105,31 @@ impl Step<'_> {
 
     /// Makes the task dead if a repeat has changed the command of this step, which has had its effect.
     ///
-    /// A script whose commands have differed before the repeat has something like the time in them.
-    pub(super) async fn check_outdated(&self) -> Result<(), Failure> {
-        let made: Vec<Made> = lines(&self.scope, MADE);
-        let Some((own, earlier)) = made.split_last() else { return Ok(()) };
-        let repeat = earlier.iter().take_while(|it| !it.has_other_input);
-        let is_newer = |it: &&Made| it.is_mended && (it.is_repeat || it.number > own.number);
-        match repeat.filter(is_newer).map(|it| &it.id).next() {
-            None => Ok(()),
-            Some((name, occurrence)) if self.occurrence > 1 => {
-                self.abort(steps::shifted(self.name, name, *occurrence)).await
+    /// A further replay has to give it the same new command; otherwise that has a time or a token in it.
+    /// False if the task is given back for that.
+    pub(super) async fn check_outdated(&self, order: Option<u64>, input: u64) -> Result<bool, Failure> {
+        let is_newer = |it: &Made| it.is_mended && (it.is_repeat || it.number > order);
+        let repeat = lines(&self.scope, MADE).into_iter().find(is_newer);
+        let Some(Made { id: (repeat, occurrence), .. }) =
+            repeat.filter(|_| self.scope.read(VOLATILE).is_none())
+        else {
+            return Ok(true);
+        };
+        let Step { task, fence, name, .. } = *self;
+        let noted = queue::Steps { name: Some(INPUT.into()), occurrence: order, ..Default::default() };
+        match self.list(noted).await?.pop().map(|it| it.input == Some(input)) {
+            None => {
+                tokio::time::sleep(CLOCK_TICK).await;
+                let (name, input, seen) = (INPUT.into(), Some(input), Some(0));
+                let mark =
+                    queue::Step { task, fence, name, occurrence: order, input, seen, ..Default::default() };
+                self.space.send(&mark).await?;
+                release(&self.space, task, fence).await?;
+                Ok(false)
             }
-            Some((name, _)) => {
-                self.abort(steps::outdated(self.task, self.name, name, "now has another input")).await
-            }
+            Some(false) => Ok(self.scope.append(VOLATILE, "").map(|()| true)?),
+            Some(true) if self.occurrence > 1 => self.abort(steps::shifted(name, &repeat, occurrence)).await,
+            Some(true) => self.abort(steps::outdated(task, name, &repeat, "now has another input")).await,
         }
     }
 
