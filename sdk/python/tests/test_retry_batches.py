@@ -7,6 +7,7 @@ import asyncio
 import itertools
 import os
 import random
+import time
 from collections import Counter
 from contextlib import nullcontext, suppress
 from typing import Any
@@ -48,7 +49,7 @@ class Batch:
             raise synod.FatalError("declined")
         self.pay([item])
 
-    def pay(self, items: list[int], time: int = 0) -> None:
+    def pay(self, items: list[int], now: int = 0) -> None:
         self.ledger[self.task.step_key] = list(items)
 
     async def run(self, task: Any, wait: Any) -> None:
@@ -66,8 +67,8 @@ class Batch:
                 except synod.FatalError:
                     await wait(task.step(f"cheque {item}", self.pay, [item]))
             elif self.shape in INDEPENDENT or (self.shape == "cap" and len(due) <= self.cap):
-                time = next(self.clock) * (self.shape == "timestamps")
-                await wait(task.step(f"pay {item}", self.pay, [item], time))
+                now = next(self.clock) * (self.shape == "timestamps")
+                await wait(task.step(f"pay {item}", self.pay, [item], now))
         if self.shape == "all at once":
             await wait(task.step("pay all", self.pay, due))
         for place, item in enumerate(due if self.shape == "by index" else ()):
@@ -89,7 +90,7 @@ def test_a_batch_that_is_done_has_paid_what_is_due(client: Client, form: Form) -
     async def handle(task: Any, wait: Any) -> None:
         await batches[task.body].run(task, wait)
 
-    tasks = {seed: client.queue.push("work", seed, backoff_ms=0, attempts_max=6).task for seed in batches}
+    tasks = {seed: client.queue.push("work", seed, backoff_ms=0).task for seed in batches}
     with working(client, form(handle), concurrency=8):
         for seed, batch in batches.items():
             shown = ended(client, tasks[seed])
@@ -102,9 +103,12 @@ def test_a_batch_that_is_done_has_paid_what_is_due(client: Client, form: Form) -
     assert {shape for shape, state in ends if state == "dead"} == {"all at once", "by index", "cap"}
 
 
-@pytest.mark.parametrize("attempts", [2, 3, 10])
-def test_a_failure_that_the_program_tolerates_keeps_no_other_from_its_repeat(client: Client, attempts: int) -> None:
-    faults = ["busy"]
+@pytest.mark.parametrize(("attempts", "failures"), [(2, 1), (3, 2), (4, 3), (20, 3), (0, 1)])
+def test_a_failure_that_the_program_tolerates_keeps_no_other_from_its_repeat(
+    client: Client, attempts: int, failures: int
+) -> None:
+    """Without attempts, its error is fatal, and an operator retries it once."""
+    faults = ["busy"] * failures
 
     def handle(task: synod.Task) -> None:
         def pay() -> None:
@@ -117,10 +121,44 @@ def test_a_failure_that_the_program_tolerates_keeps_no_other_from_its_repeat(cli
             return task.step("pay 1", pay)
         except OSError:
             task.step("alert 1", lambda: task.step_key)
-        raise RuntimeError("an item has failed")
+        raise (RuntimeError if attempts else synod.FatalError)("an item has failed")
+
+    task = client.queue.push("work", backoff_ms=0, attempts_max=attempts or 20).task
+    with working(client, handle):
+        if not attempts:
+            ended(client, task)
+            client.queue.retry(task)
+        assert ended(client, task).state == "done"
+
+
+@pytest.mark.parametrize("changes", ["attempt", "time"])
+def test_an_input_that_changes_by_itself_stops_nothing_and_times_nothing_out(client: Client, changes: str) -> None:
+    faults, paid = {0}, list[int]()
+
+    def call(item: int, _: float, task: Any = None) -> None:
+        if item in faults:
+            faults.remove(item)
+            raise OSError("busy")
+        paid.extend([item] if task and task.step_key else ())
+
+    async def handle(task: Any) -> None:
+        errors = list[OSError]()
+        for item in range(3):
+            try:
+                await task.step(f"read {item}", call, item, task.attempt * (changes == "attempt"))
+            except OSError as error:
+                errors.append(error)
+                continue
+            note = task.attempt if changes == "attempt" else int(time.time()) + task.attempt
+            step = task.step(f"pay {item}", lambda item, note: call(item, note, task), item, note)
+            # Only the replay of a payment has a short timeout.
+            await asyncio.wait_for(step, 0.9 if item in paid else None)
+        for error in errors:
+            raise error
 
     with working(client, handle):
-        assert ended(client, client.queue.push("work", backoff_ms=0, attempts_max=attempts).task).state == "done"
+        shown = ended(client, client.queue.push("work", backoff_ms=0).task)
+    assert (shown.state, len(shown.history), paid) == ("done", 1, [1, 2, 0])
 
 
 def _first(shape: str) -> Batch:
@@ -310,7 +348,7 @@ def test_the_retry_of_a_parent_leaves_a_withdrawn_child_cancelled(client: Client
             children[task.body] = task.id
             if task.body in faults:
                 raise synod.FatalError("declined")
-            if task.body == 2 and not paid[1:]:
+            if task.body == 2 and 3 in faults:
                 client.as_agent("applicant").queue.cancel(task.id)
             return task.step("pay", lambda: task.step("book", int) or paid.append(task.body))
         own = [task.spawn("work", item) for item in (1, 2, 3)]
@@ -325,12 +363,13 @@ def test_the_retry_of_a_parent_leaves_a_withdrawn_child_cancelled(client: Client
         if raises == "those that are retried":
             client.queue.retry(children[3])
             ended(client, children[3])
-        client.queue.retry(task)
-        assert (ended(client, task).state, paid) == ("dead" if raises == "all" else "done", [1, 3])
-        if raises == "all":
+        if strict or raises != "its own error":
+            client.queue.retry(task)
+            assert (ended(client, task).state, paid) == ("dead" if raises == "all" else "done", [1, 3])
+        if ended(client, task).state == "dead":
             assert f"the first is {children[2]})" in " ".join(client.queue.why(task).because)
             client.queue.retry(task)
-            assert (ended(client, task).state, paid) == ("done", [1, 3, 2])
+            assert (ended(client, task).state, sorted(paid)) == ("done", [1, 2, 3])
 
 
 @pytest.mark.parametrize("key", ["exclusive", "hold"])

@@ -212,3 +212,20 @@ fn a_step_of_the_round_is_no_compensation_whatever_its_name_in_the_shell() {
     assert!(house.ask(&format!("queue show {task}")).to_string().contains("is called again"));
     assert_eq!(house.lines("paid"), ["pay 7"]);
 }
+
+#[test]
+fn keep_holds_for_all_outdated_steps_of_a_script() {
+    let house = &House::open();
+    let task = push(house);
+    let batch = r#"status=0; count=0
+        for n in $(seq 0 9); do call "read $n" && count=$((count + 1)) && pay "pay $n" $count || status=9; done
+        exit $status"#;
+    script(house, &[], "read 0\n", batch);
+    assert!(house.ask(&format!("queue show {task}")).to_string().contains(OUTDATED));
+    house.ask(&format!("queue retry {task} --keep"));
+    script(house, &["--strict"], "", batch);
+    assert_eq!(
+        (&house.ask(&format!("queue show {task}"))["state"], house.lines("paid").len()),
+        (&json!("done"), 10)
+    );
+}

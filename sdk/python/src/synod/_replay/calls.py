@@ -112,8 +112,8 @@ async def _check_input(run: Run, call: Call, record: Fields, reason: str) -> Non
     """End the task if a further replay gives the step the same new input. Otherwise that has a time or a token."""
     key = Key("", "step", INPUT, record["order"])
     if not (noted := run.records.by_key.get(key)):
-        await run.blocking(lambda: time.sleep(CLOCK_TICK))
         if not run.is_over:
+            run.pause = CLOCK_TICK
             mark = run.command("step", name=INPUT, occurrence=key.occurrence, input=call.input, seen=0)
             run.last_words += [mark, run.command("release")]
             run.abort(None)

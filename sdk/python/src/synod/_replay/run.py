@@ -121,6 +121,8 @@ class Run:
         self._on_threads: dict[Future[Any], Call | None] = {}
         self.last_words: list[Fields] = []
         """Commands to send when the function has ended."""
+        self.pause = 0.0
+        """How long to wait before that, in seconds."""
         self._warnings: set[str] = set()
         self._sending = threading.Lock()
         """Held while a request may give the task back."""
@@ -583,6 +585,7 @@ class Run:
                 if self._takes_cancel:
                     self._leave_for_cancel()
                 elif self.last_words:
+                    time.sleep(self.pause)
                     self._send_with_usage([])
 
     def _leave_for_cancel(self) -> None:

@@ -77,7 +77,7 @@ class Shifts:
         self._lasts: dict[str, int] = {}
         """The position of the first call with each name, and of the last one with each stem."""
         self.is_volatile = False
-        """Whether an input differs in each run."""
+        """Whether an input differs by itself: the program passes a time, a token or its attempt."""
         self._newest: tuple[int, Key] | None = None
         """Its newest outcome. With branches only repeats count, because the others come in any order."""
         self._is_behind = self._has_failed = self._is_parallel = False
@@ -115,6 +115,8 @@ class Shifts:
         self._is_parallel |= bool(call.scope.calls)
         self._openers.update((self._forked, key.name) if self._forked else ())
         self._forked = key.name
+        is_other = call.input is not None and record.get("input") != call.input
+        self.is_volatile |= is_other and "input" in record and not self._repeats
         if record.get("reopened") or (records.is_out_of_turn and "tries" in record):
             self._repeats[key] = None
             self._mended += [key] * (record.get("restarts", 0) < FORGOTTEN)
@@ -129,7 +131,6 @@ class Shifts:
             return None
         if has_order and self._is_swapped(records, key, record):
             return _reason(key, next(iter(self._repeats)))
-        is_other = call.input is not None and record.get("input") != call.input
         if is_other and (key.name, call.input) in self._older:
             return self._older[key.name, call.input]
         jump = self._jumps.get(key.name)

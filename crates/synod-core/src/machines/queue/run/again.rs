@@ -50,6 +50,7 @@ impl Queues {
         if self.tables.tasks.has(parent) {
             self.adopt(parent, task);
         }
+        self.set_withdrawn(parent, step, false);
         // A parent that goes on may have acted on the failure.
         let is_unused = |row: &StepRow| row.order.is_none() || self.followers(parent, step).1.is_empty();
         let has_ended = !self.is_unfinished(parent);

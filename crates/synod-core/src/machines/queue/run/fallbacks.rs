@@ -10,8 +10,8 @@ use super::reopen::Failure;
 use std::collections::{BTreeMap, BTreeSet};
 use synod_values::steps::{item, series};
 
-/// How often the other failures are tried before the replaced ones follow.
-const TRIES_MAX: u32 = 3;
+/// How often the other failures are tried before the replaced ones follow. The first repeat costs no attempt.
+const TRIES: (u32, u32) = (2, 5);
 
 fn is_keyed(row: &StepRow) -> bool {
     row.details.as_ref().is_some_and(|it| it.is_keyed)
@@ -24,14 +24,21 @@ fn stem(row: &StepRow) -> (&Option<Box<str>>, &str) {
 
 impl Queues {
     /// Leaves out the failures that a fallback has replaced, while the repeat of another one may be enough. True if there are any.
-    pub(super) fn spare_replaced(&self, task: Serial, failures: &mut Vec<Failure>, is_forced: bool) -> bool {
+    ///
+    /// Without a failed attempt, an operator has asked for the repeat by force.
+    pub(super) fn spare_replaced(
+        &self,
+        task: Serial,
+        failures: &mut Vec<Failure>,
+        fail: Option<&Fail<'_>>,
+    ) -> bool {
         let replaced = if failures.len() > 1 { self.replaced_failures(task) } else { BTreeSet::new() };
-        // The last attempt repeats all.
-        let attempts = self.tables.tasks.get(task).map_or(0, |row| u32::from(row.attempts_max));
-        let most = TRIES_MAX.min(attempts.saturating_sub(1));
+        let attempts = self.tables.tasks.get(task).filter(|_| fail.is_some_and(|it| !it.fatal));
+        let most = attempts.map_or(0, |row| u32::from(row.attempts_max) / 4).clamp(TRIES.0, TRIES.1);
         let is_hopeful = |failure: &Failure| {
             let details = self.tables.steps.get(&(task, failure.number)).and_then(|row| row.details.as_ref());
-            is_forced || details.is_some_and(|it| it.is_last || it.tries.is_some_and(|tries| tries < most))
+            fail.is_none()
+                || details.is_some_and(|it| it.is_last || it.tries.is_some_and(|tries| tries < most))
         };
         let count = failures.len();
         if failures.iter().any(|it| !replaced.contains(&it.number) && is_hopeful(it)) {

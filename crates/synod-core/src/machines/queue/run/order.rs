@@ -6,7 +6,7 @@
 
 use super::super::*;
 use super::rows::Course;
-use synod_values::steps::REOPENED;
+use synod_values::steps::{KEPT, REOPENED};
 
 /// How many warnings of a task are kept: the newest ones.
 const WARNINGS_MAX: usize = 5;
@@ -87,9 +87,12 @@ impl Queues {
             warnings.retain(|known| **known != *warning);
             warnings.push(warning.into());
             if warnings.len() > WARNINGS_MAX {
-                // Workers learn from this one that no replay can follow all records.
-                let needed = warnings.iter().rposition(|it| *is_forced && it.contains(REOPENED));
-                warnings.remove(usize::from(needed == Some(0)));
+                // Workers learn from these that no replay can follow all records, and that outdated ones may stay.
+                let kept = warnings.iter().position(|it| **it == *KEPT);
+                let reopened =
+                    warnings.iter().rposition(|it| (*is_forced || kept.is_some()) && it.contains(REOPENED));
+                warnings
+                    .remove((0..WARNINGS_MAX).find(|at| ![kept, reopened].contains(&Some(*at))).unwrap_or(0));
             }
         });
     }

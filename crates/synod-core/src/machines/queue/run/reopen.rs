@@ -94,7 +94,7 @@ impl Failure {
 }
 
 impl Queues {
-    fn failures(&self, task: Serial, inside: &str, is_strict: bool, rules: Rules) -> Vec<Failure> {
+    pub(super) fn failures(&self, task: Serial, inside: &str, is_strict: bool, rules: Rules) -> Vec<Failure> {
         let failed = self.steps_after(task, 0).filter(|(_, row)| row.has_failed() && !row.is_again());
         let failed: Vec<_> = failed.filter(|(_, row)| row.is_inside(inside)).collect();
         if failed.is_empty() {
@@ -187,7 +187,7 @@ impl Queues {
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
             let mut failures = self.failures(task, "", false, rules);
             self.spare_withdrawn(task, &mut failures);
-            self.spare_replaced(task, &mut failures, true);
+            self.spare_replaced(task, &mut failures, None);
             self.reopen_all(task, &failures);
         }
     }
@@ -318,18 +318,15 @@ impl Queues {
             return Sequel::Fatal;
         }
         self.spare_withdrawn(task, &mut failures);
-        let spares = !is_explained && self.spare_replaced(task, &mut failures, false);
+        let spares = !is_explained && self.spare_replaced(task, &mut failures, Some(fail));
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
             self.note_needs_force(task, stays);
         }
         failures.retain(|failure| !failure.needs_force());
-        failures.retain(|failure| before.is_retried || !(failure.needs_operator || fail.fatal));
-        // A failure that has come again is not followed, so the task does not count as stuck.
-        if before.has_spared && !(spares || is_own || is_explained || fail.strict) {
-            self.reopen_all(task, &failures);
-            self.with_course(task, |course| course.has_spared = false);
-        }
-        if !is_own || !before.is_stuck || fail.strict || failures.is_empty() {
+        // The spared failures follow at once. A fatal error counts only if another one has just failed again.
+        let is_next = before.has_spared && !(spares || is_explained || fail.fatal && is_own);
+        failures.retain(|failure| before.is_retried || !(failure.needs_operator || fail.fatal && !is_next));
+        if !(is_next || is_own && before.is_stuck) || fail.strict || failures.is_empty() {
             return Sequel::Usual;
         }
         self.reopen_all(task, &failures);

@@ -292,7 +292,7 @@ impl Queues {
             self.opened(task).why_failed_after_cancel(task, say);
         }
         if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
-            self.opened(task).why_withdrawn(task, view.settings.rules(), say);
+            self.why_withdrawn(task, view.settings.rules(), say);
         }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));
     }

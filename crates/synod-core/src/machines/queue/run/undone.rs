@@ -147,11 +147,13 @@ impl Queues {
         if self.is_replaced(task) && self.undoing_since(task).is_none() {
             return REPLACED.into();
         }
-        if self.history(task).last().is_some_and(|last| last.reason.contains(SHIFTED)) {
+        // The reason of a parent quotes that of its child.
+        let own = self.history(task).pop().filter(|_| self.course(task).escaped.is_empty());
+        if own.as_ref().is_some_and(|last| last.reason.contains(SHIFTED)) {
             return "its records do not fit its loop any more, so a plain retry would end in the same way"
                 .into();
         }
-        if self.history(task).last().is_some_and(|last| last.reason.contains(OUTDATED)) {
+        if own.is_some_and(|last| last.reason.contains(OUTDATED)) {
             return format!(
                 "a recorded effect is outdated; once you have checked or corrected that, {}; a step that may have its effect twice can run again with `--again STEP` instead",
                 plain(" --keep")

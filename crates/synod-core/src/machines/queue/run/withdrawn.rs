@@ -3,7 +3,7 @@
 //! A retry of the parent continues such children only if nothing else has ended the parent.
 
 use super::super::*;
-use super::reopen::{Failure, Reopening, with_causes};
+use super::reopen::{Failure, with_causes};
 use crate::rules::Rules;
 
 impl Queues {
@@ -16,8 +16,17 @@ impl Queues {
             return;
         }
         self.unseal(parent);
-        if let Some(row) = self.tables.steps.edit(&(parent, step)).filter(|row| row.child() == Some(task)) {
-            row.details.get_or_insert_default().is_withdrawn = true;
+        if self.tables.steps.get(&(parent, step)).is_some_and(|row| row.child() == Some(task)) {
+            self.set_withdrawn(parent, step, true);
+        }
+    }
+
+    pub(super) fn set_withdrawn(&mut self, parent: Serial, step: u32, is_withdrawn: bool) {
+        let own = self.tables.steps.get(&(parent, step)).and_then(|row| row.details.as_ref());
+        if own.is_some_and(|it| it.is_withdrawn != is_withdrawn)
+            && let Some(row) = self.tables.steps.edit(&(parent, step))
+        {
+            row.details.get_or_insert_default().is_withdrawn = is_withdrawn;
         }
     }
 
@@ -28,34 +37,33 @@ impl Queues {
 
     /// Leaves them out of the failures to reopen, if the task has ended for another reason.
     pub(super) fn spare_withdrawn(&self, task: Serial, failures: &mut Vec<Failure>) {
-        if failures.iter().all(|it| self.withdrawn_child(task, it).is_none()) {
-            return;
+        let is_withdrawn = |it: &Failure| self.withdrawn_child(task, it).is_some();
+        if failures.iter().any(is_withdrawn) && self.has_other_reason(task, &self.course(task), failures) {
+            failures.retain(|it| !is_withdrawn(it));
         }
-        let Course { escaped, is_strict, .. } = self.course(task);
-        let escaped = with_causes(failures, escaped);
-        let is_child =
-            |it: &Failure| self.tables.steps.get(&(task, it.number)).and_then(StepRow::child).is_some();
-        let mut others = failures.iter().filter(|it| self.withdrawn_child(task, it).is_none());
-        // An error of the program itself does not say which failures it means.
-        let has_other_reason = match escaped.is_empty() {
-            true => is_strict || others.any(is_child),
-            false => {
-                let is_cause = |it: &Failure| it.is_in(&escaped) && it.causes.is_empty();
-                others.any(is_cause) || !failures.iter().any(is_cause)
-            }
-        };
-        failures.retain(|it| !has_other_reason || self.withdrawn_child(task, it).is_none());
     }
 
-    /// The sentence for an ended task whose retry would continue one.
+    fn has_other_reason(&self, task: Serial, course: &Course, failures: &[Failure]) -> bool {
+        let escaped = with_causes(failures, course.escaped.iter().copied());
+        let mut others = failures.iter().filter(|it| self.withdrawn_child(task, it).is_none());
+        if escaped.is_empty() {
+            // An error of the program itself does not say which failures it means, and release 0.3 has repeated all.
+            let is_child =
+                |it: &Failure| self.tables.steps.get(&(task, it.number)).and_then(StepRow::child).is_some();
+            return (course.is_strict || !course.has_failed) && others.any(is_child);
+        }
+        let is_cause = |it: &Failure| it.is_in(&escaped) && it.causes.is_empty();
+        others.any(is_cause) || !failures.iter().any(is_cause)
+    }
+
+    /// The sentence for an ended task whose retry would not spare them.
     pub(super) fn why_withdrawn(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
-        let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
-        let failures =
-            self.reopenable(task, rules, Reopening::by_retry(&escaped, is_strict && !has_given_up));
-        let children: Vec<_> = failures.iter().filter_map(|it| self.withdrawn_child(task, it)).collect();
-        if let Some(first) = children.first() {
+        let (course, opened) = (self.course(task), self.opened(task));
+        let failures = opened.failures(task, "", course.is_strict, rules);
+        let children: Vec<_> = failures.iter().filter_map(|it| opened.withdrawn_child(task, it)).collect();
+        if let Some(first) = children.first().filter(|_| !opened.has_other_reason(task, &course, &failures)) {
             say(format!(
-                "a retry continues its children that were cancelled by themselves (tasks: {}, the first is {first}); if their work must not happen, let the code pass over them, or leave this task as it is",
+                "a retry can continue its children that were cancelled by themselves (tasks: {}, the first is {first}); if their work must not happen, retry only its other children",
                 children.len()
             ));
         }

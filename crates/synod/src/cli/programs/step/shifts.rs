@@ -37,6 +37,7 @@ struct Made {
     is_repeat: bool,
     /// Whether it has been tried again after a failure, in this run or an earlier one.
     is_mended: bool,
+    has_other_input: bool,
     follows_failure: bool,
 }
 
@@ -70,7 +71,8 @@ impl Step<'_> {
         let is_mended = recorded.is_some_and(|it| {
             it.reopened && it.restarts < Some(steps::FORGOTTEN) || it.tries.is_some() && it.state == "done"
         });
-        add(&self.scope, MADE, &Made { id, number, is_repeat, is_mended, follows_failure })?;
+        let has_other_input = recorded.and_then(|it| it.input).is_some_and(|known| known != input);
+        add(&self.scope, MADE, &Made { id, number, is_repeat, is_mended, has_other_input, follows_failure })?;
         let jumps: Vec<Jump> = lines(&self.scope, JUMPS);
         let newest = self.scope.read(NEWEST).and_then(|it| it.parse().ok()).unwrap_or(0);
         if let Some(own) = is_repeat.then_some(u64::MAX).or(number).filter(|own| *own > newest) {
@@ -105,11 +107,14 @@ impl Step<'_> {
 
     /// Makes the task dead if a repeat has changed the command of this step, which has had its effect.
     ///
-    /// A further replay has to give it the same new command; otherwise that has a time or a token in it.
+    /// No command may have differed before, and a further replay has to give it the same new one.
+    /// Otherwise it has a time or a token in it.
     /// False if the task is given back for that.
     pub(super) async fn check_outdated(&self, order: Option<u64>, input: u64) -> Result<bool, Failure> {
         let is_newer = |it: &Made| it.is_mended && (it.is_repeat || it.number > order);
-        let repeat = lines(&self.scope, MADE).into_iter().find(is_newer);
+        let repeat =
+            lines(&self.scope, MADE).into_iter().find(|it: &Made| it.has_other_input || is_newer(it));
+        let repeat = repeat.filter(|it| !it.has_other_input);
         let Some(Made { id: (repeat, occurrence), .. }) =
             repeat.filter(|_| self.scope.read(VOLATILE).is_none())
         else {
