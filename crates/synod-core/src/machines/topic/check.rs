@@ -58,7 +58,8 @@ impl Topics {
                 let range = tables.messages.range(topic);
                 assert!(cursor <= range.end, "a cursor is within the published messages");
                 let ready = tables.ready.first_under((group, topic)).is_some();
-                let seen = tables.seen.get(group) >= tables.changed_at.get(topic);
+                // A fetch visits the request that it has seen last once more, because that may have published again.
+                let seen = tables.seen.get(group) > tables.changed_at.get(topic);
                 assert!(
                     tables.open.has((group, topic)) || !ready && (cursor >= range.end || !row.wild || !seen),
                     "a topic with messages to deliver is listed, or will be found"
