@@ -400,3 +400,49 @@ def test_force_alone_does_not_pass_a_key_that_another_task_has_had_since(client:
             client.queue.retry(first, force=True)
         client.queue.retry(first, force=True, keep=True)
         assert ended(client, first).state == "done"
+
+
+def test_the_advice_for_a_strict_batch_covers_items_with_words_as_names(client: Client) -> None:
+    faults, paid = {"ada"}, list[str]()
+
+    def pay(name: str) -> None:
+        if name in faults:
+            raise OSError("the bank is closed")
+        paid.append(name)
+
+    def handle(task: synod.Task) -> None:
+        errors = []
+        for name in ("ada", "bob", "cy"):
+            try:
+                task.step(f"item {name}", pay, name)
+            except OSError as error:
+                errors.append(error)
+        for failure in errors:
+            raise failure
+
+    with working(client, handle, strict=True):
+        task = client.queue.push("work", backoff_ms=0).task
+        assert ended(client, task).state == "dead"
+        assert "may ask for `--keep`" in " ".join(client.queue.why(task).because)
+        faults.clear()
+        with pytest.raises(synod.SynodError, match="add `--keep` for the others"):
+            client.queue.retry(task, force=True)
+        client.queue.retry(task, force=True, keep=True)
+        assert (ended(client, task).state, paid) == ("done", ["bob", "cy", "ada"])
+
+
+@pytest.mark.parametrize("has_caught", [False, True])
+def test_why_names_only_failures_that_the_task_has_seen(client: Client, has_caught: bool) -> None:
+    def handle(task: synod.Task) -> None:
+        if has_caught:
+            with suppress(ValueError):
+                task.step("read", int, "none")
+        child: Any = task.spawn("nobody", 1)
+        task.client.queue.cancel([child])
+
+    with working(client, handle, strict=True):
+        shown = ended(client, client.queue.push("work", attempts_max=1).task)
+    assert "pass its number, `child.id`" in shown.history[-1].reason
+    because = " ".join(client.queue.why(shown.task).because)
+    assert f"`synod queue retry {shown.task}`" in because
+    assert ("has handled" in because, "that of `read`" in because) == (has_caught, has_caught)

@@ -346,6 +346,7 @@ class Child(Generic[Out]):
     name: str
     """The name of the step that spawned it."""
     _result: Any = field(default=Any, repr=False, compare=False)
+    _why_not_json = "a child cannot be sent to the node; pass its number, `child.id`"
 
 
 def digest_of(value: Any) -> str:

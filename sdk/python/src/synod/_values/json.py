@@ -19,6 +19,8 @@ from .._record import Record
 def _plain(value: Any, round_trip: bool = False) -> Any:
     """Convert one level of a value that `json` does not know."""
     kind = type(value)
+    if reason := getattr(kind, "_why_not_json", None):
+        raise TypeError(reason)
     if hasattr(kind, "model_dump"):
         return value.model_dump(mode="json", **({"round_trip": True} if round_trip else {}))
     if dataclasses.is_dataclass(kind):

@@ -172,7 +172,7 @@ impl Queues {
                 return format!("{}; go on only if it has also undone nothing", no.text);
             }
             return format!(
-                "if it has undone nothing, {}, which repeats the failed steps with their keys; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
+                "if it has undone nothing, {}, which repeats the failed steps with their keys, and may ask for `--keep` if other results have followed; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
                 plain(" --force")
             );
         }
@@ -208,7 +208,8 @@ impl Queues {
         let opened = self.opened(task);
         let replaced = opened.replaced_failures(task);
         let mut rows = opened.steps_after(task, 0).filter(|it| !replaced.contains(&it.0)).map(|it| it.1);
-        rows.find(|row| row.has_failed() && !row.is_again() && row.inside.is_none())
+        // A child that was cancelled with the task has no order: the program has not seen that.
+        rows.find(|row| row.has_failed() && !row.is_again() && row.inside.is_none() && row.order.is_some())
             .map(|row| row.name.clone())
     }
 
