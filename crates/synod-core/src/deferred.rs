@@ -117,9 +117,13 @@ impl Deferred {
         (0..count).map_while(text).collect()
     }
 
+    /// The payloads of its commands.
+    pub(crate) fn payloads<'b>(&self, bodies: &'b Bodies) -> impl Iterator<Item = &'b Body> {
+        self.bodies.iter().filter_map(|(_, key)| bodies.get(*key))
+    }
+
     /// Its size in bytes, for quotas: the commands, and the payloads at their original length.
     pub fn size(&self, bodies: &Bodies) -> u64 {
-        let held = self.bodies.iter().filter_map(|(_, key)| bodies.get(*key)).map(Body::size);
-        self.commands.len() as u64 + held.sum::<u64>()
+        self.commands.len() as u64 + self.payloads(bodies).map(Body::size).sum::<u64>()
     }
 }

@@ -1,6 +1,7 @@
 """Large results of steps, and what a redaction does to the tasks around it."""
 
 import subprocess
+import threading
 from pathlib import Path
 from typing import Any
 
@@ -8,7 +9,7 @@ import pytest
 from conftest import SYNOD, Node
 from workers import stops, working
 
-from synod import Client, Task
+from synod import Client, FatalError, SynodError, Task
 
 REDACT = ("redact", "--yes", "--reason", "asked")
 
@@ -67,3 +68,81 @@ def test_a_purge_names_what_goes_on(client: Client) -> None:
     assert ("not purged: 1 leased" in notes, "not purged: 1 parked" in notes) == (True, True)
     run(client, *notes.rpartition("synod ")[2].split()).check_returncode()
     assert client.queue.show(asking.task).state == "cancelled"
+
+
+def test_erasing_one_run_of_a_schedule_spares_the_others(client: Client) -> None:
+    def fire() -> int:
+        client.schedule.fire("daily")
+        return max(task.task for task in client.queue.list("work").tasks)
+
+    push = {"queue.push": {"queue": "work", "body": "all shops"}}
+    client.call("schedule", "set", {"schedule": "daily", "cron": "@yearly", "commands": [push]})
+    first = fire()
+    client.queue.finish(first, client.queue.claim("work").tasks[0].fence, result="private")
+    assert "a schedule also gives" in run(client, *REDACT, "--task", first).stdout
+    second = fire()
+    assert (client.queue.show(first).result, client.queue.show(second).body) == (None, "all shops")
+    client.schedule.delete("daily")
+    assert "a schedule also gives" in run(client, *REDACT, "--task", first).stderr
+    assert client.queue.show(second).body == "all shops"
+    client.queue.cancel(second)
+    run(client, *REDACT, "--task", first).check_returncode()
+    assert client.queue.show(first).body is None
+
+
+def test_a_failed_compensation_is_erased_only_by_force(client: Client) -> None:
+    def refuse() -> None:
+        raise FatalError("closed")
+
+    def handle(task: Task) -> None:
+        task.step("debit", str, "receipt")
+        try:
+            task.step("send", refuse)
+        except FatalError:
+            task.step("refund", refuse)
+
+    task = client.queue.push("work", "order").task
+    with working(client, handle, strict=True, cancel_grace=600):
+        assert next(stops(client, task)).state == "dead"
+    assert "a compensation that has failed" in run(client, *REDACT, "--task", task).stderr
+    assert client.queue.show(task).body == "order"
+    run(client, *REDACT, "--task", task, "--force").check_returncode()
+
+
+@pytest.mark.parametrize("grace", [0, 600])
+def test_a_saga_keeps_its_done_children(client: Client, grace: int) -> None:
+    children, has_gathered = list[int](), threading.Event()
+
+    def handle(task: Task) -> Any:
+        if task.body == "part":
+            return "booked"
+        children.append((child := task.spawn("work", "part")).id)
+        task.gather([child])
+        has_gathered.set()
+        return task.receive("delivered")
+
+    task = client.queue.push("work", "order").task
+    with working(client, handle, **({"cancel_grace": grace} if grace else {})):
+        assert has_gathered.wait(60)
+        client.queue.purge("work", ended=True)
+        assert (children[0] in [it.task for it in client.queue.list("work").tasks]) == bool(grace)
+        if grace:
+            assert "may still come" in run(client, *REDACT, "--task", children[0]).stderr
+        client.queue.signal(task, "delivered")
+        assert next(stops(client, task)).state == "done"
+    client.queue.purge("work", ended=True)
+    assert client.queue.list("work").tasks == []
+
+
+def test_another_customer_does_not_join_a_held_task_by_accident(client: Client) -> None:
+    shop = client.as_agent("north")
+    held = shop.queue.push("work", labels=["customer=17"]).task
+    fence = shop.queue.claim("work").tasks[0].fence
+    with pytest.raises(SynodError, match="inherit `customer=17`"):
+        shop.queue.push("other", labels=["customer=18"])
+    shop.queue.push("other", labels=["customer=17", "part=1"])
+    shop.queue.push("other", labels=["customer=18"], parent=held)
+    with shop.txn() as txn:
+        txn.queue.push("other", labels=["customer=18"])
+        txn.queue.finish(held, fence)
+    assert len(client.queue.list("other", label="customer=17").tasks) == 3

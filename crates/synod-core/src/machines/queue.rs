@@ -415,7 +415,10 @@ impl Hooks for Queues {
     fn react(&mut self, reaction: &Reaction, moment: Timestamp, settings: &Settings, out: &mut Out) {
         match reaction {
             // A new task with the number of a lost one would get its idempotency keys and its signals.
-            Reaction::RequestsLost if settings.rules().keeps_cancels() => out.skip_serials(),
+            Reaction::RequestsLost if settings.rules().keeps_cancels() => {
+                out.skip_serials();
+                self.skip_numbers(settings.rules());
+            }
             Reaction::SessionEnded { agent, session, .. } => {
                 for task in self.held_by(*agent) {
                     if self.tables.leases.get(task).is_some_and(|lease| lease.session == Some(*session)) {

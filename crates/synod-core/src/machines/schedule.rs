@@ -76,6 +76,16 @@ tables! {
 
 machine!(Schedules = 11 "schedule", has in names);
 
+impl Schedules {
+    /// The places of the payloads that later runs will get.
+    pub fn places_to_send(&self) -> impl Iterator<Item = (crate::ids::Index, u32)> {
+        let is_over = |key| self.tables.runs.get(key).is_none_or(|run| run.state == State::Over);
+        let plans = self.tables.plans.iter().filter(move |(key, _)| !is_over(*key));
+        let bodies = plans.flat_map(|(_, plan)| plan.deferred.payloads(&self.tables.bodies));
+        bodies.map(|body| (body.view().index, body.view().ordinal))
+    }
+}
+
 impl Hooks for Schedules {
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
         while let Some((at, key)) = self.tables.timers.first()

@@ -34,8 +34,29 @@ fn restored(dir: &Path) -> House {
     let said = house.run(&["restore", dir.to_str().unwrap()]);
     assert_eq!(said.exit, 0, "{said:?}");
     assert!(said.out.contains("budgets, rights and redactions are as of that time"), "{said:?}");
+    assert!(said.out.contains("schedules may fire again"), "{said:?}");
     house.start();
     house
+}
+
+#[test]
+fn the_answer_to_a_lost_question_fits_no_new_one() {
+    let (house, copy) = (House::open(), House::empty());
+    let dir = copy.path().join("backup");
+    let task = house.json(&["queue", "push", "orders"])["task"].to_string();
+    house.json(&["backup", dir.to_str().unwrap()]);
+    let ask = |house: &House, question: &str| {
+        let fence =
+            house.json(&["queue", "claim", "orders", "--as", "clerk"])["tasks"][0]["fence"].to_string();
+        house.json(&["queue", "park", &task, &fence, question, "--as", "clerk"]);
+        house.json(&["queue", "show", &task])["question_id"].to_string()
+    };
+    let lost = ask(&house, "600 euros?");
+    let house = restored(&dir);
+    let new = ask(&house, "9000 euros?");
+    let answer = |id: &str| house.run(&["queue", "answer", &task, "yes", "--question-id", id]);
+    assert!(answer(&lost).err.contains("was answered, withdrawn or has timed out"));
+    assert_eq!(answer(&new).exit, 0);
 }
 
 /// What was acknowledged so far.

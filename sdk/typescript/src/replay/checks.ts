@@ -17,7 +17,7 @@ const CAUSES_MAX = 1_000;
 /** After this many unused answers in a row, a task fails instead of asking again. */
 const UNUSED_MAX = 3;
 const RULE = "code between calls must be deterministic, and changed code needs `task.version`";
-const CAUTION = "; if it is a compensation, begin at the first step that it has undone instead";
+const CAUTION = "; if it is a compensation, begin at the earliest step whose effect it has undone instead";
 const ADVICE =
   "an answer counts only for the same words and options; make what the question quotes in a `task.step`, or store it with `task.progress` and read it from `task.note`";
 

@@ -92,10 +92,12 @@ impl Queues {
     /// Exempts a failed child from deletion, because a retry of its parent would continue it. False for any other task.
     ///
     /// A child that its parent has dismissed has no owner, and counts as failed even if it is done.
+    /// A parent with a grace period also keeps the children that are done, because it may have to undo them.
     pub(super) fn pin(&mut self, task: Serial, rules: Rules) -> bool {
         let Some(&row) = self.tables.tasks.get(task) else { return false };
         let parent = match self.tables.owners.get(task) {
-            Some(owner) => Some(owner.parent).filter(|_| row.state != State::Done),
+            Some(owner) => Some(owner.parent)
+                .filter(|it| row.state != State::Done || rules.asks_before_retries() && self.has_grace(*it)),
             None => self.line_up_from(task).nth(1).filter(|_| rules.asks_before_retries()),
         };
         let Some(parent) = parent else { return false };

@@ -44,6 +44,28 @@ impl Queues {
         self.tables.labels.get(task).map_or(&[], |labels| labels)
     }
 
+    /// Refuses a task whose labels contradict those of a parent that it has not named: it is probably unrelated.
+    pub(super) fn check_assumed_parent(
+        &self,
+        cx: &Context<'_>,
+        own: &[&str],
+        parent: Serial,
+    ) -> Result<(), Refusal> {
+        let is_ending = cx.causes.is_some_and(|it| it.ended.iter().any(|origin| origin.parent == parent));
+        if is_ending || !self.tables.leases.has(parent) || !cx.settings.rules().asks_before_retries() {
+            return Ok(());
+        }
+        let is_named = |name: &str| own.iter().any(|it| it.split_once('=').is_some_and(|it| it.0 == name));
+        let differs =
+            |label: &&str| !own.contains(label) && label.split_once('=').is_some_and(|it| is_named(it.0));
+        match self.labels(parent).iter().map(|it| &**it).find(differs) {
+            Some(label) => Err(refusal::conflict(format!(
+                "you hold task {parent}, so the new task would join its run and inherit `{label}`; push under another agent name than the worker's, or name `parent` if it belongs to that run"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     pub(super) fn add_labels(
         &mut self,
         task: Serial,

@@ -42,7 +42,7 @@ impl Queues {
         match (task.account, parent.and_then(|parent| self.account_of(parent))) {
             (Some(own), Some(above)) if own != above => {
                 return Err(refusal::denied(format!(
-                    "the task that leads to this one belongs to the account `{above}`; leave out `account`"
+                    "the task that leads to this one belongs to the account `{above}`; leave out `account`, or push unrelated work under another agent name than the worker's"
                 )));
             }
             (Some(own), None) if !cx.reaches("queue", own) => {

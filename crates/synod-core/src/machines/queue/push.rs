@@ -114,6 +114,9 @@ impl Queues {
         }
         self.check_room(cx, task.body.as_ref())?;
         let origin = self.origin(cx, task.parent)?;
+        if let Some(origin) = origin.filter(|_| task.parent.is_none()) {
+            self.check_assumed_parent(cx, &task.labels, origin.parent)?;
+        }
         let pusher = self.count_push(cx)?;
         let after = self.check_after(cx, &task.after)?;
         let id = out.serial();

@@ -12,7 +12,7 @@
   agent.met {"agent":"heron","id":3}
   queue.claimed {"task":2,"fence":4,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":4,"attempt":1,"until":31000,"priority":100,"limited":1}]}
-denied: the task that leads to this one belongs to the account `ann`; leave out `account`
+denied: the task that leads to this one belongs to the account `ann`; leave out `account`, or push unrelated work under another agent name than the worker's
   queue.pushed {"queue":"q","task":5,"state":"ready"}
 {"task":5,"state":"ready","existing":false}
 

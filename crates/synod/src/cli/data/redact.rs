@@ -57,6 +57,7 @@ pub fn command() -> Command {
     which::words(Command::new("redact").about(about))
         .arg(option("reason", "TEXT", "Reason; kept permanently in the event log").required(true))
         .arg(flag("yes", "Do not ask for confirmation"))
+        .arg(flag("force", "Also erase what a failed compensation or that of a parent needs"))
         .after_help(
             "Examples: synod redact --mail 871 --reason 'sent to the wrong agent'\n          synod redact --containing sk-live-4711 --reason 'a key that leaked'",
         )
@@ -80,6 +81,12 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             named(&findings.sagas)
         )));
     }
+    if !findings.owing.is_empty() && !matches.is("force") {
+        return Err(Failure::refused(format!(
+            "nothing was erased: these tasks need the payloads for a compensation that has failed or may still come: {}; let them end, with `synod queue retry` if they are dead, or add --force",
+            named(&findings.owing)
+        )));
+    }
     if matches!(which, Which::Containing(_)) && !place.json {
         note_tables(place).await;
     }
@@ -89,7 +96,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         }
         unreached
             .iter()
-            .filter(|_| !place.json && findings.unexplained.is_some())
+            .filter(|_| !place.json && (findings.unexplained.is_some() || !findings.shared.is_empty()))
             .for_each(|what| eprintln!("not erased: {what}"));
         return Err(Failure::nothing(format!("{}; list requests with: synod log show", which.none())));
     }
@@ -237,6 +244,12 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
         all.push(format!(
             "what these unfinished tasks write later: {}; cancel them, and erase again",
             named(&findings.unfinished)
+        ));
+    }
+    if !findings.shared.is_empty() {
+        all.push(format!(
+            "the bodies that a schedule also gives to other tasks; erase them for all with --index: {}",
+            named(&findings.shared)
         ));
     }
     if !findings.parents.is_empty() {

@@ -51,7 +51,7 @@ REPLIES_MAX = 3
 REPLY_STAYS = "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
 REPLY_REPLACED = "a model is asked again, although a step followed its unusable reply; make the worker `strict`"
 TIMEOUT_STAYS = (
-    "the timeout of a wait stays; retry with `--from`, from that wait or from the first step that was undone"
+    "the timeout of a wait stays; retry with `--from`, from that wait or from the earliest step that was undone"
 )
 STILL = 0.05
 """How long a function with branches must make no call before its task is given back, in seconds."""
@@ -300,7 +300,9 @@ class Run:
     def report_skipped(self, call: Call | None, record: Fields) -> None:
         where = f"called `{call.key.name:.60}`" if call else "returned"
         what = f"the function has {where} without the recorded {record['kind']} `{record['name']}`"
-        self.depart(what, record, "; if it is a compensation, begin at the first step that it has undone instead")
+        self.depart(
+            what, record, "; if it is a compensation, begin at the earliest step whose effect it has undone instead"
+        )
 
     def causes(self, error: BaseException, *, with_context: bool = False) -> list[Fields]:
         """Return the recorded failures that an exception passes on. The search stops at each of them.

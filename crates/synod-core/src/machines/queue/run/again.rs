@@ -28,7 +28,7 @@ impl Queues {
         }
         if resumes && self.has_compensated(task) {
             return Err(refusal::conflict(format!(
-                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the first step that it has undone; {NEW_KEYS}{}",
+                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the earliest step whose effect it has undone; {NEW_KEYS}{}",
                 if rules.asks_before_retries() { UNDONE_NOTHING } else { "" }
             )));
         }
@@ -192,7 +192,7 @@ impl Queues {
             && cx.settings.rules().loses_no_compensation()
         {
             return Err(refusal::conflict(format!(
-                "`{name}` has followed the cancel of task {task}; retry it from the first step that it has undone, or add `--force`"
+                "`{name}` has followed the cancel of task {task}; retry it from the earliest step whose effect it has undone, or add `--force`"
             )));
         }
         if !retry.force && cx.settings.rules().repeats_whole_blocks() {

@@ -5,6 +5,10 @@ use super::rows::Details;
 use crate::entry::Payload;
 use crate::machines::{hold, let_go};
 use crate::refusal;
+use crate::rules::Rules;
+
+/// How many numbers of a task are left out after requests were lost.
+const NUMBERS_SKIPPED: u32 = 1_000_000;
 
 /// How long a question waits for the running steps of its task. They may be waiting for its answer.
 const LINGER_MS: u64 = 5_000;
@@ -36,6 +40,15 @@ impl Queues {
         if cx.settings.rules().holds_conversations() {
             let id = Some(self.run(task).asking).filter(|id| *id > 0).unwrap_or_else(|| self.number(task));
             self.with_extra(task, |extra| extra.question_id = Some(id));
+        }
+    }
+
+    /// Leaves out the ids that lost requests may have given, so that the answer to a lost question fits no new one.
+    pub(in super::super) fn skip_numbers(&mut self, rules: Rules) {
+        let may_ask = |row: &TaskRow| !row.state.ended() && rules.asks_before_retries();
+        let tasks: Vec<_> = self.tables.tasks.iter().filter(|it| may_ask(it.1)).map(|it| it.0).collect();
+        for task in tasks {
+            self.with_run(task, |run| run.newest = run.newest.saturating_add(NUMBERS_SKIPPED));
         }
     }
 

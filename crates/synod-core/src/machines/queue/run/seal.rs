@@ -244,6 +244,12 @@ impl Queues {
         within.map(|spot| (spot.index, spot.ordinal)).collect()
     }
 
+    /// The unfinished tasks, each with the place of its body.
+    pub fn open_bodies(&self) -> impl Iterator<Item = (Serial, (Index, u32))> {
+        let open = self.tables.bodies.iter().filter(|(task, _)| self.is_unfinished(*task));
+        open.map(|(task, body)| (task, (body.view().index, body.view().ordinal)))
+    }
+
     /// The places of all payloads that state has of a task.
     pub fn places_of(&self, task: Serial) -> Vec<(Index, u32)> {
         let Tables { bodies, results, notes, answers, details, schemas, sealed, .. } = &self.tables;

@@ -46,7 +46,7 @@ impl Queues {
                 "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`; {NEW_KEYS}"
             ))),
             (true, false, false) => Err(conflict(format!(
-                "task {task} may have compensated for its failure; retry it with `--from STEP`, from the first step that it has undone, or with `--force` if it has undone nothing; {NEW_KEYS}"
+                "task {task} may have compensated for its failure; retry it with `--from STEP`, from the earliest step whose effect it has undone, or with `--force` if it has undone nothing; {NEW_KEYS}"
             ))),
             (_, _, false) if retry.from.is_some() || self.undoing_since(task).is_none() => {
                 self.check_relatives(task, retry.from.is_some(), rules)
@@ -87,6 +87,11 @@ impl Queues {
         let seen = escaped.filter_map(|row| row.seen).min()?;
         let handled = failed().filter(|row| row.inside.is_none() && !row.name.starts_with('('));
         handled.filter_map(|row| row.order).filter(|order| *order <= seen).max()
+    }
+
+    /// Whether a task has died in a compensation, which its retry would continue.
+    pub fn owes_compensation(&self, task: Serial) -> bool {
+        self.state_of(task) == Some(State::Dead) && self.undoing_since(task).is_some()
     }
 
     /// The parent that has acted on the failure of a task, if it can compensate and the task has nothing left to undo.
@@ -172,13 +177,13 @@ impl Queues {
                 return format!("{}; go on only if it has also undone nothing", no.text);
             }
             return format!(
-                "if it has undone nothing, {}, which repeats the failed steps with their keys, and may ask for `--keep` if other results have followed; otherwise with `synod queue retry {task} --from STEP`, from the first step that it has undone; {NEW_KEYS}",
+                "if it has undone nothing, {}, which repeats the failed steps with their keys, and may ask for `--keep` if other results have followed; otherwise with `synod queue retry {task} --from STEP`, from the earliest step whose effect it has undone; {NEW_KEYS}",
                 plain(" --force")
             );
         }
         match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {
             true => format!(
-                "{}, from the first step that it has undone; {NEW_KEYS}{}",
+                "{}, from the earliest step whose effect it has undone; {NEW_KEYS}{}",
                 plain(" --from STEP"),
                 if rules.asks_before_retries() { UNDONE_NOTHING } else { "" }
             ),

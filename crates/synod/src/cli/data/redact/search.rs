@@ -77,6 +77,10 @@ pub struct Findings {
     pub compensating: Vec<u64>,
     /// Those that would do so.
     pub sagas: Vec<u64>,
+    /// Those that have died in a compensation, and other tasks whose compensation would read their results.
+    pub owing: BTreeSet<u64>,
+    /// The requests whose payloads stay, because a schedule also gives them to other tasks.
+    pub shared: BTreeSet<u64>,
     /// Other unfinished tasks that have led to them.
     pub parents: BTreeSet<u64>,
     /// The blobs that their payloads mention, and whether each is the large result of a step.
@@ -157,6 +161,11 @@ fn pass(
     Ok(has_head.then(|| (search.end(&fold, base), is_late)))
 }
 
+/// The place of a payload that a deferred command may have lent.
+fn real(fold: &Fold, (index, ordinal): (Index, u32)) -> (Index, u32) {
+    fold.lent(index, ordinal).map_or((index, ordinal), |it| (it.index, it.ordinal))
+}
+
 impl Search<'_> {
     fn state(&mut self, fold: &Fold) {
         let mut places = super::state::places(fold, self.which);
@@ -164,10 +173,7 @@ impl Search<'_> {
             runs.follow(fold);
             places.extend(runs.tasks.iter().flat_map(|task| fold.machines.queue.places_of(Serial(*task))));
         }
-        let real = |(index, ordinal)| {
-            fold.lent(index, ordinal).map_or((index, ordinal), |it| (it.index, it.ordinal))
-        };
-        self.places.extend(places.into_iter().map(real));
+        self.places.extend(places.into_iter().map(|place| real(fold, place)));
         fold.machines.each_body(&mut |body| {
             let Some(bytes) = body.bytes else { return };
             let is_meant = match self.which {
@@ -281,7 +287,23 @@ impl Search<'_> {
         }
     }
 
-    fn end(self, fold: &Fold, base: Option<u64>) -> Findings {
+    /// Leaves out what schedules and other unfinished tasks still need, and returns the indexes of that.
+    fn spare_shared(&mut self, fold: &Fold) -> BTreeSet<u64> {
+        let Some(runs) = &self.runs else { return BTreeSet::new() };
+        let others = fold.machines.queue.open_bodies().filter(|(task, _)| !runs.tasks.contains(&task.0));
+        let mut shared = BTreeSet::new();
+        for place in others.map(|it| it.1).chain(fold.machines.schedule.places_to_send()) {
+            let (index, ordinal) = real(fold, place);
+            if let Some(found) = self.found.get_mut(&index.0).filter(|it| it.ordinals.contains(&ordinal)) {
+                found.remove(ordinal);
+                shared.insert(index.0);
+            }
+        }
+        shared
+    }
+
+    fn end(mut self, fold: &Fold, base: Option<u64>) -> Findings {
+        let shared = self.spare_shared(fold);
         let mut requests: Vec<Found> = self.found.into_values().collect();
         // The files of other parts are erased already.
         let needed: BTreeSet<_> =
@@ -301,7 +323,7 @@ impl Search<'_> {
         let compensating = tasks.iter().copied().filter(|task| fold.is_compensating(Serial(*task))).collect();
         let sagas = tasks.iter().copied().filter(|task| fold.may_compensate(Serial(*task))).collect();
         let is_ours = |task: &Serial| tasks.binary_search(&task.0).is_ok();
-        let parents = fold
+        let parents: BTreeSet<u64> = fold
             .machines
             .queue
             .descendants_from(Serial(0))
@@ -310,6 +332,9 @@ impl Search<'_> {
             })
             .map(|(_, [_, parent])| parent.0)
             .collect();
+        let dead = tasks.iter().filter(|task| fold.machines.queue.owes_compensation(Serial(**task)));
+        let owing =
+            parents.iter().filter(|task| fold.may_compensate(Serial(**task))).chain(dead).copied().collect();
         let blobs = self
             .blobs
             .iter()
@@ -319,6 +344,18 @@ impl Search<'_> {
         let unexplained =
             base.filter(|_| !matches!(self.which, Which::Containing(_) | Which::Index(..) | Which::Key(_)));
         let has_turns = tasks.iter().any(|task| fold.machines.queue.is_turn(Serial(*task)));
-        Findings { requests, tasks, has_turns, unfinished, compensating, sagas, parents, blobs, unexplained }
+        Findings {
+            requests,
+            tasks,
+            has_turns,
+            unfinished,
+            compensating,
+            sagas,
+            owing,
+            shared,
+            parents,
+            blobs,
+            unexplained,
+        }
     }
 }

@@ -54,7 +54,7 @@ impl Expected {
         self.records.retain(|it| !asked.contains(&*line(&it.kind, &it.name, it.occurrence)));
         let StepsStep { kind, name, .. } = self.records.first()?;
         Some(format!(
-            "the program has {deed} without the recorded {kind} `{name:.100}`; correct the code, or retry the task with `--from` that step; if it is a compensation, begin at the first step that it has undone instead"
+            "the program has {deed} without the recorded {kind} `{name:.100}`; correct the code, or retry the task with `--from` that step; if it is a compensation, begin at the earliest step whose effect it has undone instead"
         ))
     }
 }
