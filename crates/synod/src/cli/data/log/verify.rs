@@ -50,8 +50,21 @@ struct Count {
     compared: u64,
 }
 
+/// How often a check begins, because a running node may trim the entries that it has yet to read.
+const TRIES: usize = 5;
+
 /// Checks the log and prints a report.
 pub fn run(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Failure> {
+    for _ in 1..TRIES {
+        match check(place, matches, dir) {
+            Err(failure) if failure.exit == Exit::Nothing => {}
+            outcome => return outcome,
+        }
+    }
+    check(place, matches, dir)
+}
+
+fn check(place: &Place, matches: &ArgMatches, dir: &Path) -> Result<Exit, Failure> {
     let since = Instant::now();
     let (mut replay, mut count) = (Replay::open(dir)?, Count::default());
     let has_files = super::has_parts(dir);
