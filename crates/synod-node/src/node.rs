@@ -187,9 +187,11 @@ impl Node {
             .iter()
             .try_for_each(|cluster| cluster.opened())
             .map_err(StartError::io("start", node.data()))?;
-        let waiting = locked(&node.waiting).take();
-        for (channel, opened) in waiting.into_iter().flatten() {
-            channel.send(opened);
+        let mut waiting = locked(&node.waiting).take().unwrap_or_default();
+        // With turns in between, the first spaces would take the start of the others for time in which they were served.
+        while let Some(first) = waiting.first().map(|it| it.0.clone()) {
+            let own = waiting.extract_if(.., |(channel, _)| channel.to.same_channel(&first.to));
+            first.send(Message::All(own.map(|it| it.1).collect()));
         }
         if !failed.is_empty() && locked(&node.spaces).is_empty() {
             return Err(failed.swap_remove(0).0);

@@ -244,7 +244,12 @@ impl Space {
                 work(&mut *self.parts.log, &self.parts.replica.fold).map_err(|fault| self.fatal(fault))?;
                 self.shared.numbers.log_bytes.set(self.parts.log.bytes());
             }
-            Message::Open(_) | Message::Close(_) | Message::Wake(_) | Message::Nudge | Message::Stop => {}
+            Message::Open(_)
+            | Message::All(_)
+            | Message::Close(_)
+            | Message::Wake(_)
+            | Message::Nudge
+            | Message::Stop => {}
         }
         Ok(())
     }

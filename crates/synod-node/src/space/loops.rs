@@ -201,8 +201,9 @@ impl Loop {
         }
     }
 
-    fn take(&mut self, message: Message) -> Result<(), Fatal> {
-        let space = match &message {
+    fn take(&mut self, mut message: Message) -> Result<(), Fatal> {
+        let space = match &mut message {
+            Message::All(all) => return all.drain(..).try_for_each(|message| self.take(message)),
             Message::Submit(space, _)
             | Message::Ask(space, _)
             | Message::Gone(space, _)

@@ -35,6 +35,8 @@ pub(crate) enum Message {
     Log(u32, LogWork),
     /// Adopt this space.
     Open(Box<Space>),
+    /// Take all of these before the next turn.
+    All(Vec<Message>),
     /// Close this space.
     Close(u32),
     /// The sequencer of this space has news.
