@@ -313,7 +313,8 @@ impl Rules {
 
     /// A retry asks before it replaces a child that has handled its cancel, or keeps a result that may be outdated.
     /// Failed steps that it does not forget keep their idempotency keys, and replaced children are not retried.
-    /// A repeated step keeps its place among the calls.
+    /// A repeated step keeps its place among the calls, and a saga keeps its done children.
+    /// A restore skips the ids of lost questions, and a push must not contradict the labels of a parent that it has not named.
     pub fn asks_before_retries(self) -> bool {
         self.0 >= 29
     }
