@@ -91,8 +91,8 @@ impl Notify {
             .spawn()?;
         if let Some(mut stdin) = child.stdin.take() {
             let mut body = question.text.lines().map(show::harmless).collect::<Vec<_>>().join("\n");
-            for (n, option) in question.options.iter().enumerate() {
-                body.push_str(&format!("\n{} {}", n + 1, show::harmless(option)));
+            for (mark, option) in question.marked() {
+                body.push_str(&format!("\n{mark} {option}"));
             }
             body.push('\n');
             // A program need not read its input.

@@ -152,6 +152,19 @@ impl Question {
         self.from.as_deref().map_or("unknown agent".to_owned(), show::harmless)
     }
 
+    /// Whether its options are shown with numbers. They are not if one is the number of another, as in 2, 4 and 6.
+    pub fn is_numbered(&self) -> bool {
+        let picked = |option: &String| self.options.get(option.parse::<usize>().ok()?.checked_sub(1)?);
+        self.options.iter().all(|option| picked(option).is_none_or(|other| other == option))
+    }
+
+    /// Each option, with control characters escaped, after its number or a dash.
+    pub fn marked(&self) -> impl Iterator<Item = (String, String)> {
+        let is_numbered = self.is_numbered();
+        let mark = move |n: usize| if is_numbered { (n + 1).to_string() } else { "-".into() };
+        self.options.iter().enumerate().map(move |(n, option)| (mark(n), show::harmless(option)))
+    }
+
     /// The command that answers it, with the first of its options; for a notice, the one that removes it.
     pub fn command(&self) -> String {
         match (&self.from, self.mail) {
@@ -159,18 +172,19 @@ impl Question {
             (Some(from), true) if from == "synod" => format!("synod inbox --read {}", self.id),
             _ => {
                 let id = self.attached.question_id.map(|id| format!(" --question {id}")).unwrap_or_default();
-                format!("synod answer {} {}{id}", self.id, if self.options.is_empty() { "TEXT" } else { "1" })
+                let answer = if self.options.is_empty() || !self.is_numbered() { "TEXT" } else { "1" };
+                format!("synod answer {} {answer}{id}", self.id)
             }
         }
     }
 
     /// `1 yes · 2 no`; empty without options.
     pub fn choices(&self) -> String {
-        let options = self.options.iter().enumerate();
-        let numbered: Vec<String> = options
-            .map(|(n, option)| format!("{} {}", n + 1, show::cut(&show::harmless(option), 80)))
-            .collect();
-        numbered.join(" · ")
+        let shown = |(mark, option): (String, String)| match show::cut(&option, 80) {
+            option if self.is_numbered() => format!("{mark} {option}"),
+            option => option,
+        };
+        self.marked().map(shown).collect::<Vec<_>>().join(" · ")
     }
 
     /// Its text in lines, with control characters escaped.
@@ -196,8 +210,8 @@ impl Question {
         if let Some(schema) = &self.attached.schema {
             text.push_str(&format!("  {}\n", paint.dim(&show::harmless(&format!("schema: {schema}")))));
         }
-        for (n, option) in self.options.iter().enumerate() {
-            text.push_str(&format!("  {} {}\n", paint.yellow(&format!("{}", n + 1)), show::harmless(option)));
+        for (mark, option) in self.marked() {
+            text.push_str(&format!("  {} {option}\n", paint.yellow(&mark)));
         }
         text.push_str(&format!("  {}\n", paint.dim(&self.command())));
         text
