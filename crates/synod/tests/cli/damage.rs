@@ -283,3 +283,19 @@ fn a_trimmed_log_without_a_readable_checkpoint_is_given_up_as_a_whole() {
     house.start();
     assert_eq!(keys(&house, "k"), 0);
 }
+
+#[test]
+fn verify_reports_a_damaged_first_segment_as_damage() {
+    let mut house = House::open();
+    for key in ["a", "b"] {
+        house.ask(&format!("kv put {key} private"));
+        house.ask("redact --containing private --reason asked --yes");
+    }
+    assert_eq!(house.stop(), Some(0));
+    let first = &segments(&house)[0];
+    let mut bytes = fs::read(first).unwrap();
+    bytes[100] ^= 1;
+    fs::write(first, bytes).unwrap();
+    let said = house.run(&["log", "verify"]);
+    assert!(said.exit == 5 && !said.err.contains("has no checkpoint"), "{said:?}");
+}

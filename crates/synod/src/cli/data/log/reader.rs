@@ -52,6 +52,11 @@ impl LogReader {
         Ok(LogReader { view, next: oldest, read, oldest, durable, torn: found.torn, damage })
     }
 
+    /// The first damage of its files.
+    pub fn fault(&self) -> Option<Failure> {
+        self.damage.clone().map(wrong)
+    }
+
     /// Continues at this position.
     pub fn seek(&mut self, to: Position) {
         self.next = to;

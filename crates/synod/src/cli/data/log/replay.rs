@@ -34,7 +34,11 @@ impl Replay {
     pub fn open(dir: &Path) -> Result<Replay, Failure> {
         let mut log = LogReader::open(dir)?;
         let oldest = log.oldest.0;
-        let (fold, base) = if oldest <= 1 { (Fold::new(), 0) } else { checkpoint(dir, oldest)? };
+        let (fold, base) = if oldest <= 1 {
+            (Fold::new(), 0)
+        } else {
+            checkpoint(dir, oldest).map_err(|it| log.fault().unwrap_or(it))?
+        };
         log.seek(Position(base + 1));
         let fold = synod_node::node::agreed(fold, dir.parent().unwrap_or(dir))?;
         Ok(Replay { fold, log, base, parked: Default::default(), has_fields: true })
