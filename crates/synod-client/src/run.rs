@@ -264,13 +264,18 @@ impl Run {
         })
     }
 
-    fn result<T: DeserializeOwned>(&self, step: &StepsStep) -> Result<T, Failure> {
+    /// Ends the run if a result is erased. The function would take an error for the outcome, and repeat or undo the effect.
+    async fn check_kept(&self, step: &StepsStep) {
         let (name, task) = (&step.name, self.task.task);
         if step.result.redacted {
-            return Err(Failure::fatal(format!(
+            self.abort(format!(
                 "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`, which also repeats the effects of all later steps"
-            )));
+            )).await
         }
+    }
+
+    fn result<T: DeserializeOwned>(step: &StepsStep) -> Result<T, Failure> {
+        let name = &step.name;
         T::deserialize(&step.result.value).map_err(|error| {
             Failure::fatal(format!(
                 "the result of the step `{name}` does not fit its type: {error}; give a new field a default"

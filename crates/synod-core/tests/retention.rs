@@ -128,23 +128,27 @@ fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
     assert_eq!(now, before);
 }
 
+/// The first two replace each other.
+const LABELS: [&str; 4] = ["n=0", "n=1", "n", "m=0"];
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(40))]
 
     #[test]
     fn pages_have_the_tasks_of_a_label_and_a_span_of_time(
-        pushes in proptest::collection::vec((0..3u8, 0..40usize, 0..3u64), 1..20),
-        (since, until, newest, label) in (1_000..1_010u64, 1_000..1_030u64, any::<bool>(), proptest::option::of(0..3u8)),
+        pushes in proptest::collection::vec((0..LABELS.len(), 0..40usize, 0..3u64), 1..20),
+        (since, until, newest, label) in (1_000..1_010u64, 1_000..1_030u64, any::<bool>(), proptest::option::of(0..LABELS.len())),
     ) {
-        let (mut world, mut tasks) = (World::new(), Vec::<(Value, Vec<u8>, u64)>::new());
+        let (mut world, mut tasks) = (World::new(), Vec::<(Value, Vec<usize>, u64)>::new());
         for (own, parent, pause) in pushes {
             world.time += pause;
             let (parent, inherited, _) = tasks.get(parent).cloned().unwrap_or_default();
-            let push = json!({"queue": "q", "labels": [format!("n={own}")], "parent": parent});
-            tasks.push((world.run_as(OWNER, "queue.push", push)["task"].take(), [inherited, vec![own]].concat(), world.time));
+            let push = json!({"queue": "q", "labels": [LABELS[own]], "parent": parent});
+            let kept = inherited.into_iter().filter(|it| own > 1 || *it > 1);
+            tasks.push((world.run_as(OWNER, "queue.push", push)["task"].take(), kept.chain([own]).collect(), world.time));
         }
         tasks.retain(|(_, labels, at)| (since..until).contains(at) && label.is_none_or(|it| labels.contains(&it)));
-        let label = label.map(|it| format!("n={it}"));
+        let label = label.map(|it| LABELS[it]);
         let page = |after: &Value| {
             world.asked("queue.list", json!({"label": label, "since": since, "until": until, "newest": newest, "limit": 2, "after": after}))
         };

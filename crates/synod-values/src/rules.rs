@@ -315,6 +315,7 @@ impl Rules {
     /// Failed steps that it does not forget keep their idempotency keys, and replaced children are not retried.
     /// A repeated step keeps its place among the calls, and a saga keeps its done children.
     /// A restore skips the ids of lost questions, and a push must not contradict the labels of a parent that it has not named.
+    /// A task's own label replaces inherited ones with its name.
     pub fn asks_before_retries(self) -> bool {
         self.0 >= 29
     }

@@ -1,7 +1,10 @@
 """Large results of steps, and what a redaction does to the tasks around it."""
 
+import json
 import subprocess
 import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -138,11 +141,104 @@ def test_another_customer_does_not_join_a_held_task_by_accident(client: Client) 
     shop = client.as_agent("north")
     held = shop.queue.push("work", labels=["customer=17"]).task
     fence = shop.queue.claim("work").tasks[0].fence
-    with pytest.raises(SynodError, match="inherit `customer=17`"):
+    with pytest.raises(SynodError, match="which is for `customer=17`"):
         shop.queue.push("other", labels=["customer=18"])
     shop.queue.push("other", labels=["customer=17", "part=1"])
     shop.queue.push("other", labels=["customer=18"], parent=held)
     with shop.txn() as txn:
         txn.queue.push("other", labels=["customer=18"])
         txn.queue.finish(held, fence)
-    assert len(client.queue.list("other", label="customer=17").tasks) == 3
+    assert [len(client.queue.list("other", label=f"customer={n}").tasks) for n in (17, 18)] == [1, 2]
+
+
+def test_work_for_another_customer_outlasts_the_run_that_has_led_to_it(client: Client) -> None:
+    others = list[int]()
+
+    def handle(task: Task) -> Any:
+        if task.body != "first":
+            return "second's result"
+        offer = task.step("offer", lambda: task.client.queue.push("idle", "second", labels=["customer=2"]).task)
+        others[:] = offer, (child := task.spawn("work", "second", labels=["customer=2"])).id
+        task.gather([child])
+        return "first's result"
+
+    task = client.queue.push("work", "first", labels=["customer=1", "shop=north"]).task
+    with working(client, handle):
+        assert next(stops(client, task)).state == "done"
+    run(client, "queue", "cancel", "--label", "customer=1")
+    assert f"another value: {others[0]}, {others[1]};" in run(client, *REDACT, "--label", "customer=1").stdout
+    assert [(it.state, it.body, it.result, it.labels) for it in map(client.queue.show, [task, *others])] == [
+        ("done", None, None, ["customer=1", "shop=north"]),
+        ("ready", "second", None, ["customer=2", "shop=north"]),
+        ("done", "second", "second's result", ["customer=2", "shop=north"]),
+    ]
+
+
+RECORDS: dict[str, Callable[[Task], Any]] = {
+    "step": lambda task: task.step("charge", str, "private"),
+    "failure": lambda task: pytest.raises(FatalError, task.step, "charge", decline),
+    "child": lambda task: task.gather([task.spawn("work", "part", labels=["ada"])]),
+    "child of several": lambda task: task.gather([task.spawn("work", "part", labels=["ada"])], return_exceptions=True),
+    "signal": lambda task: task.receive("paid"),
+}
+
+
+def decline() -> None:
+    raise FatalError("declined", {"card": "private"})
+
+
+@contextmanager
+def waiting(client: Client, record: str, **options: Any) -> Iterator[tuple[int, list[str]]]:
+    """Yield a task that has read a private result and waits for an answer, and the payments of its fallback."""
+    debits = list[str]()
+
+    def handle(task: Task) -> Any:
+        if task.body == "part":
+            return "private"
+        try:
+            RECORDS[record](task)
+        except Exception:
+            task.step("debit", debits.append, "debit")
+        return task.ask("Close the month?")
+
+    task = client.queue.push("work", "billing").task
+    client.queue.signal(task, "paid", "private" if record == "signal" else None)
+    with working(client, handle, **options):
+        assert next(stops(client, task)).state == "parked"
+    yield task, debits
+    client.queue.answer(task, "yes")
+    with working(client, handle, **options):
+        shown = next(it for it in stops(client, task) if it.state in ("done", "dead"))
+    assert (shown.state, "was redacted" in shown.history[-1].reason) == ("dead", True)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("record", RECORDS)
+def test_no_handler_takes_an_erased_result_for_a_failure(client: Client, record: str, strict: bool) -> None:
+    with waiting(client, record, strict=strict) as (task, debits):
+        assert f"may die without them: {task}" in run(client, *REDACT, "--containing", "private").stderr
+    assert debits == []
+
+
+@pytest.mark.parametrize("record", RECORDS)
+def test_a_text_that_a_saga_needs_is_erased_only_by_force(client: Client, record: str) -> None:
+    with waiting(client, record, cancel_grace=600) as (task, _):
+        for text in "private", "billing":
+            assert f"may still come: {task};" in run(client, *REDACT, "--containing", text).stderr
+        run(client, *REDACT, "--containing", "private", "--force").check_returncode()
+
+
+@pytest.mark.parametrize("is_purged", [False, True])
+def test_a_customer_of_an_open_run_is_erased_only_by_force(client: Client, is_purged: bool) -> None:
+    with waiting(client, "child") as (task, _):
+        if is_purged:
+            client.queue.purge("work", ended=True)
+        assert f"may die without them: {task}; let them end" in run(client, *REDACT, "--label", "ada").stderr
+        assert json.loads(run(client, *REDACT, "--label", "ada", "--force", "--json").stdout)["needed_by"] == [task]
+
+
+def test_an_unfinished_child_of_an_open_run_is_erased_only_by_force(client: Client) -> None:
+    task = client.queue.push("work").task
+    fence = client.queue.claim("work").tasks[0].fence
+    client.queue.push("idle", "private", parent=task, step="charge", fence=fence, labels=["ada"])
+    assert f"may die without them: {task}; let them end" in run(client, *REDACT, "--label", "ada").stderr

@@ -113,7 +113,7 @@ test("a redacted result is fatal until a retry from its step", async (context) =
   const { index = 0 } = await old.queue.step(task, fence, "look up", { result: "secret" });
   await old.queue.release(task, fence);
   await synod.space.redact(index, [], { reason: "a test" });
-  working(context, synod, (task) => task.step("look up", () => "new"));
+  working(context, synod, (task) => task.step("look up", () => "new").catch(() => "fallback"));
   assert.match((await ended(synod, task)).history[0]?.reason ?? "", new RegExp(`redacted; run it again with \`synod queue retry ${task} --from 'look up'\``));
   await synod.queue.retry(task, { from: "look up" });
   assert.equal((await ended(synod, task)).result, "new");

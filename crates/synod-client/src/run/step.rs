@@ -238,11 +238,12 @@ impl Run {
         let record = self.outcome(&call, Box::pin(work)).await;
         unfinished.1 = None;
         let record = record.inspect_err(note_cancel)?;
+        self.check_kept(&record).await;
         if record.state != "failed" {
             self.note_result(&call, &record.result.value);
-            return self.result(&record);
+            return Run::result(&record);
         }
-        let about: Value = self.result(&record)?;
+        let about: Value = Run::result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
         let failure = Failure { reason, is_fatal: about["fatal"] == true };
         let is_open = about[UNDONE] != true && !failure.is_fatal;

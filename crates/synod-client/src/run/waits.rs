@@ -104,7 +104,8 @@ impl Run {
         let (run, ended) = (self.clone(), self.wait(kind, name, wait));
         async move {
             let step = ended.await?;
-            (step.state == "done").then(|| run.result(&step)).transpose()
+            run.check_kept(&step).await;
+            (step.state == "done").then(|| Run::result(&step)).transpose()
         }
     }
 
@@ -141,7 +142,10 @@ impl Run {
         }
         let ends: Vec<_> =
             self.with(|state| children.iter().filter_map(|it| state.replay.end_of(*it).cloned()).collect());
-        ends.iter().map(|end| self.result(end)).collect()
+        for end in &ends {
+            self.check_kept(end).await;
+        }
+        ends.iter().map(Run::result).collect()
     }
 
     /// Asks a person, and returns the answer. Each call needs an answer of its own.

@@ -53,6 +53,7 @@ mod vocabulary;
 mod wake;
 mod why;
 
+pub use labels::is_replaced;
 pub use share::Load;
 pub use vocabulary::Queues as ListQueues;
 pub use vocabulary::*;

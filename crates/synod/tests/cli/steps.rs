@@ -2,6 +2,7 @@
 
 mod batches;
 mod cancels;
+mod erased;
 mod keys;
 mod loops;
 mod scripts;

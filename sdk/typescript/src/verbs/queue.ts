@@ -66,7 +66,7 @@ export interface PushAllTask {
   account?: string | undefined;
   /** Cancel the run if it needs more than its budget or its account has, instead of asking a person. */
   unattended?: boolean | undefined;
-  /** Labels for finding the task, such as `order=17`. Its descendants inherit them. Labels cannot be erased. */
+  /** Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased. */
   labels?: string[] | undefined;
 }
 
@@ -970,7 +970,7 @@ export interface PushOptions {
   account?: string | undefined;
   /** Cancel the run if it needs more than its budget or its account has, instead of asking a person. */
   unattended?: boolean | undefined;
-  /** Labels for finding the task, such as `order=17`. Its descendants inherit them. Labels cannot be erased. */
+  /** Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased. */
   labels?: string[] | undefined;
 }
 

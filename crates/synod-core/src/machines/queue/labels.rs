@@ -1,6 +1,7 @@
 //! Labels: names that a task and all that it leads to can be found by.
 //!
 //! They are inherited as payers are, and share their index. So an account is a label too.
+//! A task's own `NAME=VALUE` replaces the inherited labels with that name.
 //! The index also has the tasks of each exclusive key, which are the turns of a conversation.
 
 use super::*;
@@ -39,6 +40,12 @@ fn check(label: &str) -> Result<(), Refusal> {
     }
 }
 
+/// Whether one of a task's own labels gives the name of this label another value.
+pub fn is_replaced(label: &str, own: &[&str]) -> bool {
+    let name = |label| str::split_once(label, '=').map(|it| it.0);
+    name(label).is_some() && !own.contains(&label) && own.iter().any(|it| name(it) == name(label))
+}
+
 impl Queues {
     pub(super) fn labels(&self, task: Serial) -> &[Box<str>] {
         self.tables.labels.get(task).map_or(&[], |labels| labels)
@@ -55,12 +62,9 @@ impl Queues {
         if is_ending || !self.tables.leases.has(parent) || !cx.settings.rules().asks_before_retries() {
             return Ok(());
         }
-        let is_named = |name: &str| own.iter().any(|it| it.split_once('=').is_some_and(|it| it.0 == name));
-        let differs =
-            |label: &&str| !own.contains(label) && label.split_once('=').is_some_and(|it| is_named(it.0));
-        match self.labels(parent).iter().map(|it| &**it).find(differs) {
+        match self.labels(parent).iter().find(|label| is_replaced(label, own)) {
             Some(label) => Err(refusal::conflict(format!(
-                "you hold task {parent}, so the new task would join its run and inherit `{label}`; push under another agent name than the worker's, or name `parent` if it belongs to that run"
+                "you hold task {parent}, so the new task would join its run, which is for `{label}`; push under another agent name than the worker's, or name `parent` if it belongs to that run"
             ))),
             None => Ok(()),
         }
@@ -68,6 +72,7 @@ impl Queues {
 
     pub(super) fn add_labels(
         &mut self,
+        cx: &Context<'_>,
         task: Serial,
         own: &[&str],
         parent: Option<Serial>,
@@ -77,8 +82,9 @@ impl Queues {
             return Ok(());
         }
         own.iter().try_for_each(|label| check(label))?;
-        let all: BTreeSet<Box<str>> =
-            own.iter().map(|label| (*label).into()).chain(inherited.to_vec()).collect();
+        let replaces = cx.settings.rules().asks_before_retries();
+        let kept = inherited.iter().filter(|label| !(replaces && is_replaced(label, own))).cloned();
+        let all: BTreeSet<Box<str>> = own.iter().map(|label| (*label).into()).chain(kept).collect();
         if all.len() > LABELS_MAX {
             return Err(refusal::exhausted(format!(
                 "the task would have more than {LABELS_MAX} labels with those that it inherits; give it fewer"

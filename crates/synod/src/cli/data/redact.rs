@@ -57,7 +57,7 @@ pub fn command() -> Command {
     which::words(Command::new("redact").about(about))
         .arg(option("reason", "TEXT", "Reason; kept permanently in the event log").required(true))
         .arg(flag("yes", "Do not ask for confirmation"))
-        .arg(flag("force", "Also erase what a failed compensation or that of a parent needs"))
+        .arg(flag("force", "Also erase what a compensation or another unfinished task needs"))
         .after_help(
             "Examples: synod redact --mail 871 --reason 'sent to the wrong agent'\n          synod redact --containing sk-live-4711 --reason 'a key that leaked'",
         )
@@ -87,6 +87,13 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             named(&findings.owing)
         )));
     }
+    // Release 0.3 has the other selections, and erases with them in any case.
+    if !findings.readers.is_empty() && matches!(which, Which::Label(_)) && !matches.is("force") {
+        return Err(Failure::refused(format!(
+            "nothing was erased: these other unfinished tasks need the payloads, and may die without them: {}; let them end, or add --force",
+            named(&findings.readers)
+        )));
+    }
     if matches!(which, Which::Containing(_)) && !place.json {
         note_tables(place).await;
     }
@@ -109,6 +116,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     if let Some(stays) = stays.as_ref().filter(|_| !yes) {
         stays.warnings(reason).iter().for_each(|line| eprintln!("{line}"));
     }
+    if !findings.readers.is_empty() {
+        let readers = named(&findings.readers);
+        eprintln!("warning: these unfinished tasks need the payloads, and may die without them: {readers}");
+    }
     if !yes && !agreed(found.len())? {
         return Err(Failure::refused("nothing was erased"));
     }
@@ -129,6 +140,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (mut json, mut text) = (json!({"space": place.space, "erased": erased}), text + shared);
     if !unreached.is_empty() {
         (json["tasks"], json["not_erased"]) = (json!(findings.tasks), json!(unreached));
+    }
+    if !findings.readers.is_empty() {
+        json["needed_by"] = json!(findings.readers);
     }
     text.extend(unreached.iter().map(|what| format!("\nnot erased: {what}")));
     if let Some(report) = stays.map(Stays::report).transpose()? {
@@ -157,7 +171,7 @@ async fn find(place: &Place, which: &Which, stays: &mut Option<Stays>) -> Result
         (_, Which::Blob(blob)) => only(parts::of_blob(place, blob).await?),
         (Ok(dir), Which::Containing(text)) => {
             let found = search(place, &dir, which, stays).await?;
-            only(parts::containing(place, found.requests, text).await?)
+            Findings { requests: parts::containing(place, found.requests, text).await?, ..found }
         }
         (Ok(dir), which) => search(place, &dir, which, stays).await?,
         // Without the log the payloads cannot be shown, but the node can still erase them.
@@ -250,6 +264,12 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
         all.push(format!(
             "the bodies that a schedule also gives to other tasks; erase them for all with --index: {}",
             named(&findings.shared)
+        ));
+    }
+    if !findings.relabelled.is_empty() {
+        all.push(format!(
+            "the tasks that they have led to which give the label another value: {}; erase those with --task",
+            named(&findings.relabelled)
         ));
     }
     if !findings.parents.is_empty() {

@@ -222,7 +222,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         ("child", recorded) => step.spawn(matches, recorded).await,
         ("step", recorded) => step.carry_out(matches, recorded).await,
         ("hold", recorded) => step.hold(SuspendWait { hold: Some(name.into()), ..wait }, recorded).await,
-        (_, Some(recorded)) if recorded.state != "open" => step.print(&recorded),
+        (_, Some(recorded)) if recorded.state != "open" => step.print(&recorded).await,
         ("sleep", _) => step.wait(SuspendWait { sleep: Some(name.into()), ..wait }).await,
         ("signal", _) => step.wait(SuspendWait { signal: Some(name.into()), ..wait }).await,
         _ => {
@@ -261,12 +261,12 @@ impl Step<'_> {
     }
 
     /// Prints a result: the output of a program as it was, anything else as a line.
-    fn print(&self, step: &StepsStep) -> Result<Exit, Failure> {
+    async fn print(&self, step: &StepsStep) -> Result<Exit, Failure> {
         let (StepsStep { name, result, .. }, task) = (step, self.task);
         if result.redacted {
-            return Err(Failure::refused(format!(
+            return self.abort(format!(
                 "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`, which also repeats the effects of all later steps"
-            )));
+            )).await;
         }
         step.hold_fence.map_or(Ok(()), |held| self.note_shell(held))?;
         Branch::printing();

@@ -487,7 +487,7 @@ async def recorded(task: Task[Any], name: str) -> list[Any]:
     run.replay.is_adapted = True
     run.is_checked &= bool(run.replay.agents)  # Otherwise the steps of its nodes look like those of the program.
     while one := run.records.by_key.get(Key("", "step", name, len(found) + 1)):
-        found.append(results.result(task.id, one))
+        found.append(results.result(run, one))
     return found
 
 

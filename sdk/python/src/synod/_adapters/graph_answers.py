@@ -88,7 +88,7 @@ class _Choice:
     def _answers(self) -> list[Answer]:
         records, found = self._run.records.by_key, list[Answer]()
         while one := records.get(_answer_key(own := types._interrupt_id(self._node, len(found)))):
-            question, value = results.result(self._run.task.id, one)
+            question, value = results.result(self._run, one)
             found.append(Answer(question, value, records.get(_asker_key(own, question), {}).get("result")))
         return found
 

@@ -136,7 +136,7 @@ class Answer(Memo):
         """Return or raise what an earlier run has got."""
         if not self.record or not self.has_outcome:
             return None
-        own = results.result(self._run.task.id, self.record)
+        own = results.result(self._run, self.record)
         if self.record["state"] != "failed":
             self._note_answer()
             return Reply(200, {"content-type": own["type"]}, own["body"].encode())

@@ -140,8 +140,8 @@ class Memo:
         assert self.record
         if self.record["state"] != "failed":
             self._purse.swallowed.succeeded(self._key)
-            return results.result(self._run.task.id, self.record, function)
-        error = failures.copied(results.result(self._run.task.id, self.record))[0]
+            return results.result(self._run, self.record, function)
+        error = failures.copied(results.result(self._run, self.record))[0]
         self._passes_on(error, self.record)
         raise error
 

@@ -231,7 +231,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
         raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
     try:
-        result = results.result(task, record, function)
+        result = results.result(run, record, function)
         loops.note_result(call, function, options.digest, result) if is_own else None
         return result
     except FatalError as error:
@@ -247,7 +247,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
 def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseException:
     error = call.error
     if error is None:
-        error, record["is_partial"] = failures.copied(results.result(run.task.id, record))
+        error, record["is_partial"] = failures.copied(results.result(run, record))
     elif options.is_adapted:  # A framework that repeats the call replaces its failure.
         run.records.by_key.pop(call.key, None)
     elif run.is_strict:
@@ -535,7 +535,7 @@ async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_ex
 
     def value(child: Child[Any] | None, record: Fields) -> Any:
         if child and record["state"] == "done":
-            return read(child._result, results.result(run.task.id, record), "result")
+            return read(child._result, results.result(run, record), "result")
         error = ChildFailedError(f"task {record['child']}", record["state"], record.get("reason"))
         run.raised[id(error)] = error, record
         if record["state"] == "dead":
@@ -576,4 +576,4 @@ async def wait(run: Run, call: Call, terms: Fields) -> Any:
         error = TimeoutError(f"task {run.task.id} got {what} `{name:.200}` in time")
         run.expired[id(error)] = error
         raise error
-    return results.result(run.task.id, record)
+    return results.result(run, record)

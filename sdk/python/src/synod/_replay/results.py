@@ -13,7 +13,7 @@ import json
 import os
 import shlex
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._client.blocking import Client
 from .._errors import Refusal
@@ -22,6 +22,9 @@ from .._values.json import encode
 from .._values.tagged import Change, change, pack, unpack
 from .._values.types import PayloadError, read_returned, sendable
 from .steps import Fields, StepError
+
+if TYPE_CHECKING:
+    from .run import Run
 
 BODY_MAX = 1 << 20
 """The default of `body_max_bytes`. A larger result goes to a blob without asking the node first."""
@@ -65,11 +68,12 @@ def advice(task: int, record: Fields) -> str:
     return f"run it again with `{command}`, which also repeats the effects of all later steps"
 
 
-def result(task: int, record: Fields, function: Any = None) -> Any:
+def result(run: Run, record: Fields, function: Any = None) -> Any:
     """Return the result in a record."""
     what = f"step `{record['name']}`"
-    if record.get("result_redacted"):
-        raise StepError(f"the result of {what} was redacted; {advice(task, record)}")
+    if record.get("result_redacted"):  # A handler would take an error for the outcome, and repeat or undo the effect.
+        run.abort(StepError(f"the result of {what} was redacted; {advice(run.task.id, record)}"))
+        run.check()
     value = base64.b64decode(record["result_base64"]) if "result_base64" in record else record.get("result")
     if record.get("form") == "typed":
         try:

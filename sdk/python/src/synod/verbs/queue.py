@@ -104,7 +104,7 @@ class PushAllTask(TypedDict):
     """Cancel the run if it needs more than its budget or its account has, instead of asking a person."""
 
     labels: NotRequired[Sequence[str]]
-    """Labels for finding the task, such as `order=17`. Its descendants inherit them. Labels cannot be erased."""
+    """Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased."""
 
 
 class PushAllReply(Reply):
@@ -1394,7 +1394,7 @@ class Queue(Handle):
             budget: The budget of the task and all that it leads to: a number of dollars, or counters such as `{"tokens":50000}`. Enclosing budgets apply too.
             account: The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.
             unattended: Cancel the run if it needs more than its budget or its account has, instead of asking a person.
-            labels: Labels for finding the task, such as `order=17`. Its descendants inherit them. Labels cannot be erased.
+            labels: Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.
         """
         return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels)
 

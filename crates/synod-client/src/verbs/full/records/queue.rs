@@ -31,7 +31,7 @@ PushAllTask {
     budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. Enclosing budgets apply too.",
     account: Option<String> = "The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.",
     unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
-    labels: Vec<String> = "Labels for finding the task, such as `order=17`. Its descendants inherit them. Labels cannot be erased.",
+    labels: Vec<String> = "Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.",
 } }
 
 record! { "The reply to `queue.push_all`."

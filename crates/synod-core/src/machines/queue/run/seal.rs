@@ -250,6 +250,22 @@ impl Queues {
         open.map(|(task, body)| (task, (body.view().index, body.view().ordinal)))
     }
 
+    /// The tasks that have yet to run or to compensate, each with the places of its body, results and unread signals.
+    pub fn open_inputs(&self) -> impl Iterator<Item = (Serial, (Index, u32))> {
+        let all = self.tables.tasks.iter().map(|(task, _)| task);
+        all.filter(|task| self.is_unfinished(*task) || self.owes_compensation(*task)).flat_map(|task| {
+            let results = self.steps_after(task, 0).filter_map(|(_, row)| row.result);
+            let spots = results.chain(self.unread(task).filter_map(|(_, row)| row.body));
+            let body = self.tables.bodies.get(task).map(|body| (body.view().index, body.view().ordinal));
+            spots.map(|spot| (spot.index, spot.ordinal)).chain(body).map(move |place| (task, place))
+        })
+    }
+
+    /// The task that has spawned this one.
+    pub fn spawner(&self, task: Serial) -> Option<Serial> {
+        self.tables.owners.get(task).map(|owner| owner.parent)
+    }
+
     /// The places of all payloads that state has of a task.
     pub fn places_of(&self, task: Serial) -> Vec<(Index, u32)> {
         let Tables { bodies, results, notes, answers, details, schemas, sealed, .. } = &self.tables;

@@ -71,7 +71,7 @@ verbs! {
             account: Option<&'a str> [1..=200],
             /// Cancel the run if it needs more than its budget or its account has, instead of asking a person.
             unattended: bool,
-            /// Labels for finding the task, such as `order=17`. Its descendants inherit them. Labels cannot be erased.
+            /// Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.
             labels: Vec<&'a str> [0..=8],
         } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale, Conflict]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."

@@ -16,6 +16,8 @@ use synod_core::machines::{Command, queue};
 pub struct Runs {
     label: Option<String>,
     pub tasks: BTreeSet<u64>,
+    /// The tasks that they have led to directly, and that give the label another value.
+    pub relabelled: BTreeSet<u64>,
     /// Tasks from this number on have not been looked at.
     next: u64,
 }
@@ -47,13 +49,15 @@ impl Runs {
                 self.tasks.insert(task.0);
                 self.next = task.0 + 1;
             }
-            return;
         }
-        for (task, above) in queues.descendants_from(first) {
-            if above.iter().any(|it| self.tasks.contains(&it.0)) {
-                self.tasks.insert(task.0);
+        for (task, [root, parent]) in queues.descendants_from(first) {
+            let has = |task: Serial| self.tasks.contains(&task.0);
+            match self.label {
+                None if has(root) || has(parent) => _ = self.tasks.insert(task.0),
+                Some(_) if has(parent) && !has(task) => _ = self.relabelled.insert(task.0),
+                _ => {}
             }
-            self.next = task.0 + 1;
+            self.next = self.next.max(task.0 + 1);
         }
     }
 
@@ -69,7 +73,9 @@ impl Runs {
         let has = |label: &str| {
             labels.contains(&label) || account.is_some() && label.strip_prefix("account=") == account
         };
-        parent.is_some_and(|parent| self.tasks.contains(&parent.0)) || self.label.as_deref().is_some_and(has)
+        let label = self.label.as_deref();
+        let inherits = !label.is_some_and(|label| queue::is_replaced(label, labels));
+        inherits && parent.is_some_and(|parent| self.tasks.contains(&parent.0)) || label.is_some_and(has)
     }
 
     /// The ordinals of their payloads in a request.

@@ -77,12 +77,16 @@ pub struct Findings {
     pub compensating: Vec<u64>,
     /// Those that would do so.
     pub sagas: Vec<u64>,
-    /// Those that have died in a compensation, and other tasks whose compensation would read their results.
+    /// The tasks whose compensation has failed or may still come, and would read what is erased.
     pub owing: BTreeSet<u64>,
     /// The requests whose payloads stay, because a schedule also gives them to other tasks.
     pub shared: BTreeSet<u64>,
     /// Other unfinished tasks that have led to them.
     pub parents: BTreeSet<u64>,
+    /// Other unfinished tasks that need a payload for their replay, or are about to lose a child.
+    pub readers: BTreeSet<u64>,
+    /// Other tasks that they have led to, which have replaced the label.
+    pub relabelled: BTreeSet<u64>,
     /// The blobs that their payloads mention, and whether each is the large result of a step.
     pub blobs: BTreeMap<String, bool>,
     /// Up to this index, the log does not tell what deleted things a request has made.
@@ -164,6 +168,18 @@ fn pass(
 /// The place of a payload that a deferred command may have lent.
 fn real(fold: &Fold, (index, ordinal): (Index, u32)) -> (Index, u32) {
     fold.lent(index, ordinal).map_or((index, ordinal), |it| (it.index, it.ordinal))
+}
+
+/// The tasks that will read one of these payloads, or learn that one of these children has failed for lack of its body.
+fn readers(fold: &Fold, requests: &[Found], children: &[u64]) -> BTreeSet<u64> {
+    let queues = &fold.machines.queue;
+    let erased: BTreeSet<_> = requests
+        .iter()
+        .flat_map(|it| it.ordinals.iter().map(|ordinal| (Index(it.index), *ordinal)))
+        .collect();
+    let reading = queues.open_inputs().filter(|(_, place)| erased.contains(&real(fold, *place)));
+    let spawners = children.iter().filter_map(|child| queues.spawner(Serial(*child)));
+    reading.map(|(task, _)| task).chain(spawners).map(|task| task.0).collect()
 }
 
 impl Search<'_> {
@@ -302,7 +318,17 @@ impl Search<'_> {
         shared
     }
 
+    /// Leaves out the results of children that have replaced the label, which are also records of their parents.
+    fn spare_relabelled(&mut self, fold: &Fold) {
+        let tasks = self.runs.iter().flat_map(|runs| &runs.relabelled);
+        for place in tasks.flat_map(|task| fold.machines.queue.places_of(Serial(*task))) {
+            let (index, ordinal) = real(fold, place);
+            self.found.get_mut(&index.0).into_iter().for_each(|found| found.remove(ordinal));
+        }
+    }
+
     fn end(mut self, fold: &Fold, base: Option<u64>) -> Findings {
+        self.spare_relabelled(fold);
         let shared = self.spare_shared(fold);
         let mut requests: Vec<Found> = self.found.into_values().collect();
         // The files of other parts are erased already.
@@ -317,8 +343,9 @@ impl Search<'_> {
             }
         }
         requests.retain(|one| !one.ordinals.is_empty());
-        let tasks: Vec<u64> = self.runs.into_iter().flat_map(|runs| runs.tasks).collect();
-        let unfinished =
+        let Runs { tasks, relabelled, .. } = self.runs.unwrap_or_default();
+        let tasks: Vec<u64> = tasks.into_iter().collect();
+        let unfinished: Vec<u64> =
             tasks.iter().copied().filter(|task| fold.machines.queue.is_unfinished(Serial(*task))).collect();
         let compensating = tasks.iter().copied().filter(|task| fold.is_compensating(Serial(*task))).collect();
         let sagas = tasks.iter().copied().filter(|task| fold.may_compensate(Serial(*task))).collect();
@@ -332,9 +359,11 @@ impl Search<'_> {
             })
             .map(|(_, [_, parent])| parent.0)
             .collect();
-        let dead = tasks.iter().filter(|task| fold.machines.queue.owes_compensation(Serial(**task)));
-        let owing =
-            parents.iter().filter(|task| fold.may_compensate(Serial(**task))).chain(dead).copied().collect();
+        let mut readers = readers(fold, &requests, &unfinished);
+        let owes = |task: &&u64| fold.machines.queue.owes_compensation(Serial(**task));
+        let needing = parents.iter().chain(&readers).filter(|task| fold.may_compensate(Serial(**task)));
+        let owing = needing.chain(tasks.iter().chain(&readers).filter(owes)).copied().collect();
+        readers.retain(|task| !is_ours(&Serial(*task)) && fold.machines.queue.is_unfinished(Serial(*task)));
         let blobs = self
             .blobs
             .iter()
@@ -354,6 +383,8 @@ impl Search<'_> {
             owing,
             shared,
             parents,
+            readers,
+            relabelled,
             blobs,
             unexplained,
         }

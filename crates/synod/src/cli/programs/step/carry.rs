@@ -237,14 +237,17 @@ impl Step<'_> {
                 self.check_failed_input().await?;
             }
         }
-        if let Some(content) = self.space.large_result(&recorded).await? {
+        let large = self.space.large_result(&recorded).await;
+        if large.as_ref().is_err_and(|error| error.is("gone") || error.is("not_found")) {
+            recorded.result.redacted = true;
+        } else if let Some(content) = large? {
             if recorded.result["form"] == "bytes" {
                 return pass_on(&content, 0);
             }
             recorded.result.value = serde_json::from_slice(&content).unwrap_or_default();
         }
         if recorded.state != "failed" || recorded.result.redacted {
-            return self.print(&recorded);
+            return self.print(&recorded).await;
         }
         let (output, status) = (recorded.result["output"].as_str(), recorded.result["status"].as_u64());
         let status = status.unwrap_or(1) as u8;

@@ -30,14 +30,14 @@ impl Step<'_> {
     ) -> Result<Exit, Failure> {
         let mut own = self.clone();
         while let Some(hold) = recorded.filter(|it| it.state != "open") {
-            let Some(renewal) = self.renewal(&hold).await? else { return self.print(&hold) };
+            let Some(renewal) = self.renewal(&hold).await? else { return self.print(&hold).await };
             (own.inside, own.occurrence) = (Some(renewal), 1);
             recorded = own.recorded().await?.pop();
             if recorded.is_none() && self.is_followed(&hold).await? {
                 if let Some(fence) = hold.hold_fence {
                     self.scope.append(&format!("{LAPSE}{fence}"), &hold.lapse(self.task))?;
                 }
-                return self.print(&hold);
+                return self.print(&hold).await;
             }
         }
         (wait.inside, wait.occurrence) = (own.inside.clone(), Some(own.occurrence));

@@ -214,7 +214,8 @@ impl Step<'_> {
         if !self.has_ended(wait).await? {
             return Ok(Exit::Status(SUSPENDED));
         }
-        self.recorded().await?.first().map_or(Ok(Exit::Done), |step| self.print(step))
+        let Some(step) = self.recorded().await?.into_iter().next() else { return Ok(Exit::Done) };
+        self.print(&step).await
     }
 
     pub(super) async fn gather(&self) -> Result<Exit, Failure> {
@@ -265,6 +266,9 @@ impl Step<'_> {
             self.mark_output()?;
             return Err(Failure::refused(format!("the child {child} is {state}; see: synod why {child}")));
         }
-        steps.iter().try_fold(Exit::Done, |_, step| self.print(step))
+        for step in &steps {
+            self.print(step).await?;
+        }
+        Ok(Exit::Done)
     }
 }
