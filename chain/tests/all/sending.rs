@@ -42,7 +42,8 @@ fn relay(listener: &TcpListener, world: &World) -> Option<(TcpStream, String, St
         length = line.strip_prefix("content-length: ").map_or(length, |length| length.parse().unwrap());
     }
     let call: Value = serde_json::from_reader(from.take(length)).ok()?;
-    let method = call["method"].as_str().unwrap().to_owned();
+    // The client of a node that has ended may still call this port.
+    let method = call["method"].as_str()?.to_owned();
     let answer = match world.chain.try_call::<Value>(&method, call["params"].clone()) {
         Err(synod_chain::Error::Reverted(data)) => json!({"error": {"message": "reverted", "data": data}}),
         result => json!({"result": result.unwrap()}),
