@@ -2,6 +2,7 @@
 //!
 //! Ended items are kept for a while, so the first page of a long list in numeric order would show only finished ones.
 //! Such a list is therefore queried state by state, in the order of the item's life, until the page is full.
+//! Each state with further items gets a line that leads to them.
 //! Programs get a single reply in numeric order.
 
 use crate::cli::common::exit::{Exit, Failure};
@@ -39,9 +40,9 @@ pub async fn run(
 ) -> Result<Exit, Failure> {
     let name = spec.reply[0].name;
     let limit = fields.get("limit").and_then(Value::as_u64).unwrap_or(ROWS);
-    let (mut rows, mut more) = (Vec::new(), None);
+    let (mut rows, mut more, mut is_full) = (Vec::new(), Vec::new(), false);
     for state in states {
-        let left = limit.saturating_sub(rows.len() as u64);
+        let left = if is_full { 0 } else { limit.saturating_sub(rows.len() as u64) };
         // One extra row shows whether there are more.
         fields.insert("limit".to_owned(), left.max(1).into());
         fields.insert("state".to_owned(), (*state).into());
@@ -50,19 +51,19 @@ pub async fn run(
         let mut page: Value = json::read(&text).unwrap_or_default();
         let Value::Array(found) = page[name].take() else { continue };
         if left == 0 && !found.is_empty() {
-            more = Some(format!("more: --state {state}"));
-            break;
+            more.push(format!("more: --state {state}"));
+            continue;
         }
         rows.extend(found);
         if !page["next"].is_null() {
-            more = Some(format!("more: --state {state} --after {}", page["next"]));
-            break;
+            more.push(format!("more: --state {state} --after {}", page["next"]));
+            is_full = true;
         }
     }
     let (mut out, paint) = (std::io::stdout().lock(), Paint::stdout());
     write!(out, "{}", show::reply(spec.reply, &json!({ name: rows }), paint))?;
-    if let Some(more) = more {
-        writeln!(out, "{}", paint.dim(&more))?;
+    for line in more {
+        writeln!(out, "{}", paint.dim(&line))?;
     }
     Ok(Exit::Done)
 }
