@@ -10,7 +10,7 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use synod_client::steps::{PASSED, REPLACED};
+use synod_client::steps::{DELETED, PASSED, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -79,11 +79,12 @@ async fn without_repeats(
 ) -> Result<Vec<u64>, Failure> {
     let mut left = Vec::new();
     for task in tasks {
-        match !force && why(space, task).await?.contains(PASSED) {
-            true => refused.push(format!(
-                "task {task}: its parent {PASSED}; unless that has made up for it, add `--force`"
+        let because = if force { String::new() } else { why(space, task).await? };
+        match [PASSED, DELETED].into_iter().find(|what| because.contains(what)) {
+            Some(what) => refused.push(format!(
+                "task {task}: its parent {what}; unless that has made up for it, add `--force`"
             )),
-            false => left.push(task),
+            None => left.push(task),
         }
     }
     Ok(left)

@@ -540,6 +540,22 @@ fn a_retry_by_filters_asks_about_a_child_that_its_parent_has_made_up_for() {
 }
 
 #[test]
+fn a_retry_by_filters_asks_about_a_child_whose_parent_is_deleted() {
+    let house = &House::open();
+    let task = push(house);
+    let script = "synod step kid --spawn cards; synod step kid --gather || synod step cheque -- true";
+    drain(house, script);
+    let child = &house.ask("queue claim cards")["tasks"][0];
+    house.ask(&format!("queue fail {} {} --fatal", child["task"], child["fence"]));
+    drain(house, script);
+    assert_eq!(end_of(house, &task).0, "done");
+    house.ask("queue purge q --ended");
+    let said = house.run(&["queue", "retry", "--queue", "cards"]);
+    assert!(said.exit == 1 && said.err.contains("its parent is deleted"), "{said:?}");
+    assert_eq!(house.ask("queue retry --queue cards --force")["tasks"], json!([child["task"]]));
+}
+
+#[test]
 fn again_takes_names_with_commas_as_a_list_also_with_filters() {
     let house = &House::open();
     let script = "synod step 'pay Doe, Jo' -- sh -c 'echo >> books; ls mended' || synod step note -- true";

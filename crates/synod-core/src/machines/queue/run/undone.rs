@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::{OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
+use synod_values::steps::{DELETED, OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -111,6 +111,14 @@ impl Queues {
         (row.order.is_some() && !opened.followers(parent, step).1.is_empty()).then_some(parent)
     }
 
+    /// The parent that may have done the work of a failed task in another way, and why.
+    fn doubted_parent(&self, task: Serial) -> Option<(Serial, &'static str)> {
+        match self.tables.owners.get(task)?.parent {
+            parent if !self.tables.tasks.has(parent) => Some((parent, DELETED)),
+            _ => Some((self.passed_by(task)?, PASSED)),
+        }
+    }
+
     /// The descendants that have yet to compensate, and those that became done after their parent had given up on them.
     fn loose_ends(&self, task: Serial) -> Vec<Serial> {
         let (mut parents, mut found, mut looks) = (vec![task], Vec::new(), LOOKS_MAX);
@@ -193,9 +201,9 @@ impl Queues {
                     "{}; that keeps the failures which it has handled, such as that of `{name:.60}`; to repeat them with their keys, add `--force`, and `--again STEP` for each",
                     plain("")
                 ),
-                (Ok(()), None) => match self.passed_by(task) {
-                    Some(parent) => format!(
-                        "its parent, task {parent}, {PASSED}; unless that has made up for it, {}",
+                (Ok(()), None) => match self.doubted_parent(task) {
+                    Some((parent, what)) => format!(
+                        "its parent, task {parent}, {what}; unless that has made up for it, {}",
                         plain("")
                     ),
                     None => plain(""),
