@@ -4,7 +4,7 @@ import json
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -166,7 +166,7 @@ def test_work_for_another_customer_outlasts_the_run_that_has_led_to_it(client: C
     with working(client, handle):
         assert next(stops(client, task)).state == "done"
     run(client, "queue", "cancel", "--label", "customer=1")
-    assert f"another value: {others[0]}, {others[1]};" in run(client, *REDACT, "--label", "customer=1").stdout
+    assert f"another value: {others[0]}, {others[1]}\n" in run(client, *REDACT, "--label", "customer=1").stdout
     assert [(it.state, it.body, it.result, it.labels) for it in map(client.queue.show, [task, *others])] == [
         ("done", None, None, ["customer=1", "shop=north"]),
         ("ready", "second", None, ["customer=2", "shop=north"]),
@@ -174,17 +174,21 @@ def test_work_for_another_customer_outlasts_the_run_that_has_led_to_it(client: C
     ]
 
 
+def try_a_card(task: Task) -> None:
+    def decline() -> None:
+        raise FatalError("declined", {"card": "private"})
+
+    with suppress(FatalError):
+        task.step("charge", decline)
+
+
 RECORDS: dict[str, Callable[[Task], Any]] = {
     "step": lambda task: task.step("charge", str, "private"),
-    "failure": lambda task: pytest.raises(FatalError, task.step, "charge", decline),
+    "failure": try_a_card,
     "child": lambda task: task.gather([task.spawn("work", "part", labels=["ada"])]),
     "child of several": lambda task: task.gather([task.spawn("work", "part", labels=["ada"])], return_exceptions=True),
     "signal": lambda task: task.receive("paid"),
 }
-
-
-def decline() -> None:
-    raise FatalError("declined", {"card": "private"})
 
 
 @contextmanager
@@ -242,3 +246,16 @@ def test_an_unfinished_child_of_an_open_run_is_erased_only_by_force(client: Clie
     fence = client.queue.claim("work").tasks[0].fence
     client.queue.push("idle", "private", parent=task, step="charge", fence=fence, labels=["ada"])
     assert f"may die without them: {task}; let them end" in run(client, *REDACT, "--label", "ada").stderr
+
+
+def test_an_erasure_names_the_runs_that_cannot_be_retried(client: Client) -> None:
+    def handle(task: Task) -> Any:
+        return "private" if task.body == "part" else (RECORDS["child"](task), task.ask("Close the month?"))
+
+    task = client.queue.push("work", "billing").task
+    with working(client, handle):
+        assert next(stops(client, task)).state == "parked"
+    client.queue.cancel(task)
+    erased = run(client, *REDACT, "--label", "ada", "--json")
+    assert f"cannot go on without the payloads: {task}" in erased.stderr
+    assert json.loads(erased.stdout)["needed_by"] == [task]

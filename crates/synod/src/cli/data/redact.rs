@@ -120,6 +120,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let readers = named(&findings.readers);
         eprintln!("warning: these unfinished tasks need the payloads, and may die without them: {readers}");
     }
+    if !findings.stopped.is_empty() {
+        let stopped = named(&findings.stopped);
+        eprintln!("warning: these dead or cancelled tasks cannot go on without the payloads: {stopped}");
+    }
     if !yes && !agreed(found.len())? {
         return Err(Failure::refused("nothing was erased"));
     }
@@ -141,8 +145,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     if !unreached.is_empty() {
         (json["tasks"], json["not_erased"]) = (json!(findings.tasks), json!(unreached));
     }
-    if !findings.readers.is_empty() {
-        json["needed_by"] = json!(findings.readers);
+    let needing = &findings.readers | &findings.stopped;
+    if !needing.is_empty() {
+        json["needed_by"] = json!(needing);
     }
     text.extend(unreached.iter().map(|what| format!("\nnot erased: {what}")));
     if let Some(report) = stays.map(Stays::report).transpose()? {
@@ -268,7 +273,7 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
     }
     if !findings.relabelled.is_empty() {
         all.push(format!(
-            "the tasks that they have led to which give the label another value: {}; erase those with --task",
+            "the tasks that they have led to which give the label another value: {}",
             named(&findings.relabelled)
         ));
     }

@@ -250,11 +250,12 @@ impl Queues {
         open.map(|(task, body)| (task, (body.view().index, body.view().ordinal)))
     }
 
-    /// The tasks that have yet to run or to compensate, each with the places of its body, results and unread signals.
+    /// The tasks that may run again, also after a retry, each with the places of its body, results and unread signals.
     pub fn open_inputs(&self) -> impl Iterator<Item = (Serial, (Index, u32))> {
-        let all = self.tables.tasks.iter().map(|(task, _)| task);
-        all.filter(|task| self.is_unfinished(*task) || self.owes_compensation(*task)).flat_map(|task| {
-            let results = self.steps_after(task, 0).filter_map(|(_, row)| row.result);
+        self.tables.tasks.iter().filter(|(_, row)| row.state != State::Done).flat_map(|(task, _)| {
+            let sealed =
+                self.tables.sealed.get(task).into_iter().flat_map(Sealed::steps).map(|it| it.1.result);
+            let results = self.steps_after(task, 0).map(|(_, row)| row.result).chain(sealed).flatten();
             let spots = results.chain(self.unread(task).filter_map(|(_, row)| row.body));
             let body = self.tables.bodies.get(task).map(|body| (body.view().index, body.view().ordinal));
             spots.map(|spot| (spot.index, spot.ordinal)).chain(body).map(move |place| (task, place))

@@ -85,6 +85,8 @@ pub struct Findings {
     pub parents: BTreeSet<u64>,
     /// Other unfinished tasks that need a payload for their replay, or are about to lose a child.
     pub readers: BTreeSet<u64>,
+    /// Other dead or cancelled tasks whose retry would need one.
+    pub stopped: BTreeSet<u64>,
     /// Other tasks that they have led to, which have replaced the label.
     pub relabelled: BTreeSet<u64>,
     /// The blobs that their payloads mention, and whether each is the large result of a step.
@@ -359,11 +361,12 @@ impl Search<'_> {
             })
             .map(|(_, [_, parent])| parent.0)
             .collect();
-        let mut readers = readers(fold, &requests, &unfinished);
+        let readers = readers(fold, &requests, &unfinished);
         let owes = |task: &&u64| fold.machines.queue.owes_compensation(Serial(**task));
         let needing = parents.iter().chain(&readers).filter(|task| fold.may_compensate(Serial(**task)));
         let owing = needing.chain(tasks.iter().chain(&readers).filter(owes)).copied().collect();
-        readers.retain(|task| !is_ours(&Serial(*task)) && fold.machines.queue.is_unfinished(Serial(*task)));
+        let others = readers.into_iter().filter(|task| !is_ours(&Serial(*task)));
+        let (readers, stopped) = others.partition(|task| fold.machines.queue.is_unfinished(Serial(*task)));
         let blobs = self
             .blobs
             .iter()
@@ -384,6 +387,7 @@ impl Search<'_> {
             shared,
             parents,
             readers,
+            stopped,
             relabelled,
             blobs,
             unexplained,
