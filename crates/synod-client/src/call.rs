@@ -129,7 +129,10 @@ impl<'s> Call<'s> {
             }
             outgoing.body = Bytes::from(self.body);
             match self.key {
-                Some(key) => outgoing.key = Some(key),
+                Some(key) => {
+                    outgoing.headers.extend(self.space.keys_of.map(|task| ("synod-task", task.to_string())));
+                    outgoing.key = Some(key);
+                }
                 None => outgoing.sequence = Some((inner.session, inner.next.fetch_add(1, Ordering::Relaxed))),
             }
         }

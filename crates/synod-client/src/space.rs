@@ -75,7 +75,15 @@ impl Synod {
 
     /// Returns a space of the node. Its existence is checked by the first call.
     pub fn space(&self, name: &str) -> Space {
-        Space { synod: self.clone(), name: name.into(), agent: None, key: None, trace: None, table: None }
+        Space {
+            synod: self.clone(),
+            name: name.into(),
+            agent: None,
+            key: None,
+            keys_of: None,
+            trace: None,
+            table: None,
+        }
     }
 
     /// Returns the address and token in use.
@@ -116,6 +124,8 @@ pub struct Space {
     pub(crate) agent: Option<Arc<str>>,
     /// The request key of the next command.
     pub(crate) key: Option<Arc<str>>,
+    /// The task that request keys belong to; `None`: the agent.
+    pub(crate) keys_of: Option<u64>,
     /// The trace of its commands, if it is not that of the process.
     pub(crate) trace: Option<Arc<Trace>>,
     /// The hash table that gets the calls instead of the space.
@@ -148,6 +158,13 @@ impl Space {
     /// The name of the space.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// The same space, in which a request key is carried out once for this task, whichever agent holds it.
+    ///
+    /// Use it for commands with the key of a step, because the next attempt may have another worker.
+    pub fn with_keys_of(&self, task: u64) -> Space {
+        Space { keys_of: Some(task), ..self.clone() }
     }
 
     /// The same space, with its commands in this trace. An empty one changes nothing.

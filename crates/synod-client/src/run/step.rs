@@ -365,6 +365,8 @@ impl Run {
 
 impl RunningStep {
     /// A key for outside services that is the same in every try, and new after a restart or a retry from a step.
+    ///
+    /// As a request key for Synod, send it through [`Space::with_keys_of`].
     pub async fn key(&self) -> Result<String, Failure> {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
         let own = self.run().with(|state| state.replay.restarts.get(&self.key).copied());

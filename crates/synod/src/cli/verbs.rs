@@ -7,6 +7,7 @@ pub(crate) mod doc;
 pub(crate) mod list;
 pub(crate) mod matching;
 pub mod mistake;
+mod own_task;
 pub(crate) mod pipeline;
 pub(crate) mod runs;
 pub(crate) mod schedule;

@@ -137,6 +137,22 @@ fn open_tasks_come_first() {
     let lines: Vec<&str> = said.out.lines().collect();
     assert!(lines[1].contains("ready") && lines[2].contains("done"), "{said:?}");
     assert!(lines[3].starts_with("more: --state done --after "), "{said:?}");
+    house.ask("queue purge q");
+    let said = house.run(&["queue", "list", "q", "--limit", "2"]);
+    assert!(
+        said.out.contains("more: --state done --after ") && said.out.ends_with("more: --state cancelled\n"),
+        "{said:?}"
+    );
+}
+
+#[test]
+fn a_purge_says_that_it_has_left_tasks() {
+    let house = House::open();
+    push_many(&house, "q", 2_000);
+    assert!(house.run(&["queue", "purge", "q"]).err.contains("not purged: 1000 ready"));
+    assert!(!house.run(&["queue", "purge", "q"]).err.contains("not purged"));
+    assert!(house.run(&["queue", "purge", "q", "--ended"]).err.contains("not purged: some cancelled tasks"));
+    assert!(!house.run(&["queue", "purge", "q", "--ended"]).err.contains("not purged"));
 }
 
 #[test]

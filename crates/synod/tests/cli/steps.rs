@@ -5,6 +5,7 @@ mod cancels;
 mod erased;
 mod keys;
 mod loops;
+mod pushes;
 mod scripts;
 mod shifts;
 

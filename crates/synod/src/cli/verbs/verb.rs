@@ -1,6 +1,6 @@
 //! `synod MACHINE VERB`: runs the command of any spec.
 
-use super::{list, runs, steps, words};
+use super::{list, own_task, runs, steps, words};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -12,7 +12,7 @@ use clap::ArgMatches;
 use serde_json::Value;
 use std::io::Write;
 use synod_client::repository::Paths;
-use synod_client::verbs::queue::{Claim, Purge, Push, Stats};
+use synod_client::verbs::queue::{Claim, List, Purge, Push, Stats};
 use synod_client::{Call, Space};
 use synod_core::catalogue::Spec;
 use synod_core::json;
@@ -40,7 +40,8 @@ pub async fn send_body(
     body: String,
 ) -> Result<Exit, Failure> {
     let at = matches.word(grammar::AT).map(place::at).transpose()?;
-    let space = place.space()?;
+    let space = own_task::space(place, matches).await?;
+    let body = own_task::with_parent(place, spec, matches, body).await?;
     if let (false, Ok(Value::Object(fields))) = (place.json, serde_json::from_str(&body))
         && let Some(states) = list::states(spec, &fields)
     {
@@ -78,8 +79,8 @@ pub async fn send_body(
     if let Some(push) = push {
         note_workers_elsewhere(&space, &push.queue).await;
     }
-    if let Some(purge) = purge.filter(|purge| !purge.ended) {
-        note_unpurged(&space, &purge.queue).await;
+    if let Some(purge) = purge {
+        note_unpurged(&space, &purge).await;
     }
     if matches!((spec.machine, spec.verb), ("fleet", "budget" | "protect")) && !place.json {
         rights::warn_without_agents(&space).await;
@@ -158,10 +159,32 @@ async fn note_workers_elsewhere(space: &Space, queue: &str) {
     }
 }
 
-/// Prints how many tasks go on after a purge.
-async fn note_unpurged(space: &Space, queue: &str) {
+/// Prints which tasks are left after a purge.
+async fn note_unpurged(space: &Space, Purge { queue, ended }: &Purge) {
+    if *ended {
+        for state in ["done", "dead", "cancelled"] {
+            let list = List {
+                queue: Some(queue.clone()),
+                state: Some(state.into()),
+                limit: Some(1),
+                ..List::default()
+            };
+            if space.send(&list).await.is_ok_and(|left| !left.tasks.is_empty()) {
+                show::note(format!(
+                    "not purged: some {state} tasks; a purge handles at most 1000, and leaves those that other tasks still need"
+                ));
+            }
+        }
+        return;
+    }
     let Ok(stats) = space.send(&Stats { queue: queue.into() }).await else { return };
-    for (count, state) in [(stats.leased, "leased"), (stats.parked, "parked")] {
+    let all = [
+        (stats.ready, "ready"),
+        (stats.waiting, "waiting"),
+        (stats.leased, "leased"),
+        (stats.parked, "parked"),
+    ];
+    for (count, state) in all {
         if count > 0 {
             show::note(show::harmless(&format!(
                 "not purged: {count} {state}; cancel them with: synod queue cancel --queue {} --state {state}",

@@ -51,6 +51,7 @@ const TASK: Kind = Kind {
         ("SYNOD_FENCE", "fence"),
         ("SYNOD_ATTEMPT", "attempt"),
         ("SYNOD_RESTARTS", "restarts"),
+        ("SYNOD_LIMITED", "limited"),
         ("TRACEPARENT", "trace"),
         ("TRACESTATE", "tracestate"),
         ("BAGGAGE", "baggage"),
