@@ -6,7 +6,7 @@ pub const REOPENED: &str = "is tried again, although";
 pub const REPLACED: &str = "a retry above it has put a new task in its place";
 /// Words of `why` about a child whose parent may have made up for it.
 pub const PASSED: &str = "has gone on after its failure";
-/// What it says about one of which that is no longer known.
+/// Words of `why` about a child whose parent is deleted, so that no record tells.
 pub const DELETED: &str = "is deleted, and may have gone on after its failure";
 /// Words of the reason for which a worker has stopped a loop.
 pub const SHIFTED: &str = "would get each other's records";
