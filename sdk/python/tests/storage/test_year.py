@@ -107,6 +107,22 @@ def test_a_sleeper_keeps_nothing_but_itself(tmp_path: Path) -> None:
         assert f"{file.name} is damaged" in node.cli("log", "verify", status=5)
 
 
+def test_an_erased_run_is_not_in_a_trimmed_segment_that_is_used_again(tmp_path: Path) -> None:
+    def recycle() -> None:
+        """Leave the reserve and a spare file as a trim would, with the bytes of a segment."""
+        for path in node.space.glob("log/spare-*"):
+            path.unlink()
+        old = min(node.space.glob("log/*.segment")).read_bytes()
+        for name in "spare-98", "spare-99":
+            (node.space / "log" / name).write_bytes(old)
+
+    with site(tmp_path) as node:
+        run = node.run("sleeper", sleeps=True)
+        node.restart(recycle)
+        node.redact("--task", run.task)
+        assert run.mark not in node.marks()
+
+
 def test_ended_runs_are_compressed_searched_and_removed(tmp_path: Path) -> None:
     with site(tmp_path) as node:
         runs = [node.run(f"run{n}") for n in range(85)]

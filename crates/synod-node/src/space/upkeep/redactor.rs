@@ -3,7 +3,7 @@
 //! ```text
 //!   space.redact, durable ─▶ the loop hides it ─▶ Erasure ─▶ SPACE/erasures     survives a crash from here on
 //!                                                               │
-//!        log: turn · parts that contain it · spare files     checkpoints: all that contain it
+//!        log: spare files · turn · parts that contain it     checkpoints: all that contain it
 //!                               └──────── each rewritten, the old one overwritten ────────┘
 //!                                                               │
 //!                                                   the line in SPACE/erasures is removed
@@ -172,6 +172,8 @@ impl Erasing {
             self.tasks.iter().flat_map(|task| task.what.hashes.iter().copied()).collect();
         let goes = |asked: &Asked<'_>| hashes.contains(&asked.hash());
         let rewriting = &mut self.rewriting;
+        // Otherwise the new part could be a recycled file with these payloads, and an open part is not rewritten.
+        rewriting.shed()?;
         rewriting.turn()?;
         rewriting.shed()?;
         let parts = rewriting.parts()?;
