@@ -13,16 +13,23 @@ use std::time::Duration;
 /// The longest path of a query in bytes; longer ones go into the body. Many proxies accept 8 KiB.
 const LINE_MAX: usize = 4_000;
 
+/// The commands that can push tasks.
+const PUSHING: [(&str, &str); 4] =
+    [("queue", "push"), ("queue", "push_all"), ("space", "txn"), ("schedule", "fire")];
+const LEASING: [(&str, &str); 2] = [("lock", "acquire"), ("election", "campaign")];
+
 /// A call that is being built. Made by [`Space::request`].
 #[derive(Clone, Debug)]
 pub struct Call<'s> {
     space: &'s Space,
     path: String,
     query: bool,
+    /// Whether the reply names a lease, which the next holder of a task could not use.
+    is_leasing: bool,
     body: String,
     key: Option<String>,
     at: Option<String>,
-    /// Guards and the trace; sent only with commands.
+    /// Guards, the parent and the trace; sent only with commands.
     headers: Vec<(&'static str, String)>,
     pause: Option<Duration>,
 }
@@ -36,7 +43,10 @@ impl Space {
             None => self.path(&format!("{}/{}", encode(machine), encode(verb))),
         };
         let (body, key) = (String::new(), self.key.as_deref().map(str::to_owned));
-        Call { space: self, path, query, body, key, at: None, headers: Vec::new(), pause: None }
+        let is_leasing = LEASING.contains(&(machine, verb));
+        let parent = self.parent.filter(|_| PUSHING.contains(&(machine, verb)));
+        let headers = parent.map(|task| ("synod-parent", task.to_string())).into_iter().collect();
+        Call { space: self, path, query, is_leasing, body, key, at: None, headers, pause: None }
     }
 }
 
@@ -130,7 +140,9 @@ impl<'s> Call<'s> {
             outgoing.body = Bytes::from(self.body);
             match self.key {
                 Some(key) => {
-                    outgoing.headers.extend(self.space.keys_of.map(|task| ("synod-task", task.to_string())));
+                    let of_step = || inner.step_keys.task_of(&key, self.space).filter(|_| !self.is_leasing);
+                    let task = self.space.keys_of.or_else(of_step);
+                    outgoing.headers.extend(task.map(|task| ("synod-task", task.to_string())));
                     outgoing.key = Some(key);
                 }
                 None => outgoing.sequence = Some((inner.session, inner.next.fetch_add(1, Ordering::Relaxed))),

@@ -77,6 +77,7 @@ mod run;
 mod schedule;
 pub mod seat;
 mod space;
+mod step_keys;
 mod subscription;
 mod table;
 mod text;

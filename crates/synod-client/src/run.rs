@@ -160,7 +160,7 @@ impl Run {
         self.task.grant["conversation"].as_str()
     }
 
-    /// The space, as the agent that holds the task.
+    /// The space, as the agent that holds the task. What it pushes gets the labels and budgets of the task.
     pub fn space(&self) -> &Space {
         &self.space
     }

@@ -7,6 +7,7 @@ use crate::find::{Options, Target};
 use crate::options::options;
 use crate::percent::encode;
 use crate::random;
+use crate::step_keys::StepKeys;
 use crate::verbs::{agent, queue};
 use crate::wire::{Boxed, Outgoing, Wire};
 use hyper::Method;
@@ -49,6 +50,7 @@ pub(crate) struct Inner {
     pub(crate) session: u64,
     /// The sequence number of the next command.
     pub(crate) next: AtomicU64,
+    pub(crate) step_keys: StepKeys,
 }
 
 impl Synod {
@@ -65,7 +67,8 @@ impl Synod {
 
     fn reading(options: Options, read: Reader) -> Result<Self, Error> {
         let wire = Wire::new(options, read)?;
-        Ok(Synod { inner: Arc::new(Inner { wire, session: random::session(), next: AtomicU64::new(1) }) })
+        let (session, next) = (random::session(), AtomicU64::new(1));
+        Ok(Synod { inner: Arc::new(Inner { wire, session, next, step_keys: StepKeys::default() }) })
     }
 
     /// Makes a client from the environment: `SYNOD_URL` and `SYNOD_TOKEN`, else `SYNOD_DATA`, else the default data directory.
@@ -81,6 +84,7 @@ impl Synod {
             agent: None,
             key: None,
             keys_of: None,
+            parent: None,
             trace: None,
             table: None,
         }
@@ -126,6 +130,8 @@ pub struct Space {
     pub(crate) key: Option<Arc<str>>,
     /// The task that request keys belong to; `None`: the agent.
     pub(crate) keys_of: Option<u64>,
+    /// The task whose labels and budgets pass to those that are pushed.
+    pub(crate) parent: Option<u64>,
     /// The trace of its commands, if it is not that of the process.
     pub(crate) trace: Option<Arc<Trace>>,
     /// The hash table that gets the calls instead of the space.
@@ -162,9 +168,21 @@ impl Space {
 
     /// The same space, in which a request key is carried out once for this task, whichever agent holds it.
     ///
-    /// Use it for commands with the key of a step, because the next attempt may have another worker.
+    /// The [key of a running step](crate::RunningStep::key) belongs to its task without this.
     pub fn with_keys_of(&self, task: u64) -> Space {
         Space { keys_of: Some(task), ..self.clone() }
+    }
+
+    /// The same space, in which pushed tasks get the labels and budgets of this task, also in a transaction.
+    ///
+    /// The agent must hold the task. [`Run::space`](crate::Run::space) has this already.
+    pub fn with_parent(&self, task: u64) -> Space {
+        Space { parent: Some(task), ..self.clone() }
+    }
+
+    /// The name of the agent, without its session.
+    pub(crate) fn agent_name(&self) -> Option<&str> {
+        self.agent.as_deref()?.split('@').next()
     }
 
     /// The same space, with its commands in this trace. An empty one changes nothing.
@@ -211,7 +229,8 @@ impl Space {
     ///
     /// There is no session, so leases end only at their own deadline when the process dies.
     pub fn agent(&self, name: &str) -> Agent {
-        Agent { space: Space { agent: Some(name.into()), ..self.clone() } }
+        let parent = self.parent.filter(|_| self.agent_name() == name.split('@').next());
+        Agent { space: Space { agent: Some(name.into()), parent, ..self.clone() } }
     }
 
     /// Joins as an agent: opens a session and acts under its handle.

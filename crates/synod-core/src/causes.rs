@@ -1,4 +1,4 @@
-//! Which task a request comes from, if the tasks that its caller holds do not tell: one that the same transaction ends, or that of the agent that fired a schedule.
+//! Which task a request comes from, if the tasks that its caller holds do not tell: one that the same transaction ends, one that the request names, or that of the agent that fired a schedule.
 
 use crate::ids::Serial;
 use crate::record;
@@ -23,4 +23,6 @@ pub(crate) struct Causes {
     pub usual: Option<Origin>,
     /// The origins from all tasks that the transaction ends.
     pub ended: Vec<Origin>,
+    /// The task that the request names, if it has labels or budgets to pass on.
+    pub named: Option<Serial>,
 }

@@ -436,7 +436,10 @@ impl Fold {
             self.adapt(before);
         }
         // At the start of an epoch no client is connected, and the waits of the previous epoch are still queued: deadlines are handled with the next entry, after those waits have ended.
-        if !newer && stood_still.is_none() {
+        // Schedules must learn of lost requests before they fire.
+        let has_lost =
+            self.settings().rules().doubts_firings() && requests.iter().flatten().any(Opened::reports_loss);
+        if !newer && stood_still.is_none() && !has_lost {
             self.wake();
         }
         self.warm(&mut requests);

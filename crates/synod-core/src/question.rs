@@ -21,6 +21,8 @@ choice! {
         Budget = "budget",
         /// Whether a model without a price may be called under a budget for cost.
         Price = "price",
+        /// Whether a schedule makes up for firings that may have taken place before a restore.
+        Firing = "firing",
     }
 }
 
@@ -58,6 +60,7 @@ impl Matter {
     pub fn options(self) -> [&'static str; 2] {
         match self {
             Matter::Price => ["go on for a day without counting its cost", "no more"],
+            Matter::Firing => ["fire now", "skip"],
             _ => shared::Matter::ALL[self as usize].options(),
         }
     }

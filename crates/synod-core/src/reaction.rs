@@ -87,7 +87,17 @@ pub enum HookChange {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reaction {
     /// A restore or a repair has lost requests that were answered.
-    RequestsLost,
+    RequestsLost {
+        /// They were written before this time.
+        until: Millis,
+    },
+    /// A question of the node needs no answer any more.
+    Moot {
+        /// What the question would have decided.
+        matter: Matter,
+        /// What it is about.
+        subject: Box<str>,
+    },
     /// A session ended: release what is bound to it.
     SessionEnded {
         /// The agent's number.

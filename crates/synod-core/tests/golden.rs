@@ -5,6 +5,7 @@
 //! ```text
 //!   > heron queue.push {"queue":"q"}           a command: agent, verb, JSON
 //!   > heron key=k1 queue.push {"queue":"q"}    under a request key; `key=k1@7` belongs to task 7
+//!   > heron parent=7 queue.push {…}            sent by the program of task 7
 //!   > heron if_lock=src@7 kv.put {…}          only while heron holds the lock `src` under fence 7
 //!   > heron if_term=job@8 kv.put {…}          only while heron leads `job` under term 8
 //!   > build/heron queue.push {"queue":"q"}     as an agent of the principal `build`
@@ -427,6 +428,9 @@ impl Story {
                 let (session, seq) = pair.split_once(':').expect("session:seq");
                 let number = |text: &str| text.parse().expect("a number");
                 (who.sequence, rest) = (Some((number(session), number(seq))), after);
+            }
+            if let Some((task, after)) = rest.strip_prefix("parent=").and_then(|rest| rest.split_once(' ')) {
+                (who.parent, rest) = (Some(task.parse().expect("a task")), after);
             }
             if let Some(after) = rest.strip_prefix("verified ") {
                 (who.verified, rest) = (true, after);

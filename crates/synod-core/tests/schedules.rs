@@ -4,6 +4,7 @@
 //! `SYNOD_LONG=1` tries ten thousand lives.
 
 mod model;
+mod restores;
 
 use crate::common::play::{array, elements, games, number};
 use crate::common::{OWNER, Who, World, event, parse};

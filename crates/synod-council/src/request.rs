@@ -195,6 +195,7 @@ fn check_envelope(envelope: &Envelope<'_>) -> Result<(), Refusal> {
         && envelope.tracestate.is_none_or(|state| state.len() <= synod_core::trace::STATE_MAX)
         && envelope.baggage.is_none_or(|baggage| baggage.len() <= synod_core::trace::BAGGAGE_MAX)
         && sequence.is_none_or(|(session, seq)| session.max(seq) <= NUMBER_MAX)
+        && envelope.parent.is_none_or(|parent| parent.0 <= NUMBER_MAX)
         && guards.len() <= 16
         && guards.iter().all(|guard| guard.name.len() <= 512);
     if is_right { Ok(()) } else { Err(malformed("envelope")) }

@@ -26,7 +26,8 @@ pub fn check(version: u16, request: &Checked) -> Result<(), Refusal> {
     }
     let (name, fields) = (request.spec.name(), synod_core::json::read(&request.fields).unwrap_or_default());
     let is_known = |setting: &str| settings::known(Rules(version)).iter().any(|it| it.name == setting);
-    let has_context = envelope_of(&request.request).is_some_and(|it| it.tracestate.or(it.baggage).is_some());
+    let has_context = envelope_of(&request.request)
+        .is_some_and(|it| it.tracestate.or(it.baggage).is_some() || it.parent.is_some());
     let newer = match (&*name, *request.principal == *MEMBERS) {
         ("space.members", false) => Some("a confirmation".to_owned()),
         (_, true) if !manages(request.spec) => Some(format!("a motion for {name}")),
@@ -39,7 +40,10 @@ pub fn check(version: u16, request: &Checked) -> Result<(), Refusal> {
         }
         _ => in_command(&name, &fields),
     };
-    refuse(version, newer.or_else(|| has_context.then(|| "the baggage of a trace".to_owned())))
+    refuse(
+        version,
+        newer.or_else(|| has_context.then(|| "the baggage of a trace, or a parent in a header".to_owned())),
+    )
 }
 
 /// The same for a query, so that a newer worker fails before it has done work that it could not record.

@@ -76,6 +76,8 @@ record! {
         tracestate: Option<&'a str>,
         /// W3C baggage, kept in the same way.
         baggage: Option<&'a str>,
+        /// The task whose program sends the request. Its labels and budgets pass to the tasks that the request pushes.
+        parent: Option<Serial>,
     }
 }
 

@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 29;
+pub const NEWEST: u16 = 30;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -323,5 +323,15 @@ impl Rules {
     /// A claim says whether a step may have begun without a record.
     pub fn reports_interruptions(self) -> bool {
         self.0 >= 29
+    }
+
+    /// A request can name the task that its pushes come from.
+    pub fn requests_have_parents(self) -> bool {
+        self.0 >= 30
+    }
+
+    /// After a restore, a person decides whether the overdue firings of a schedule are made up for.
+    pub fn doubts_firings(self) -> bool {
+        self.0 >= 30
     }
 }

@@ -206,6 +206,22 @@ def test_a_push_that_leaves_the_budget_is_logged(client: Client, caplog: Any) ->
     assert "outside of its budget" in caplog.text
 
 
+@pytest.mark.parametrize("way", ["txn", "schedule"])
+def test_a_push_inside_of_another_command_joins_the_run(client: Client, way: str) -> None:
+    def handle(task: Any) -> None:
+        assert task.client.queue.claim("other").tasks
+        if way == "schedule":
+            task.client.schedule.fire("letter")
+        else:
+            with task.client.txn() as txn:
+                txn.queue.push("letters")
+
+    client.queue.push("other")
+    client.schedule.set("letter", every_ms=86_400_000, commands=[{"queue.push": {"queue": "letters"}}])
+    assert outcome(client, handle, labels=["tenant=1"]).state == "done"
+    assert len(list(client.queue.list("letters", label="tenant=1"))) == 1
+
+
 def test_missing_data_is_not_taken_for_a_value(client: Client, caplog: Any) -> None:
     def total(initial: int) -> int:
         return client.journal.fold("j", lambda state, event: state + (event.data or 0), initial).state

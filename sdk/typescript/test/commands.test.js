@@ -116,6 +116,24 @@ test("a push that leaves the budget is logged, and an empty key refused", async 
   await assert.rejects(add(synod.withOptions({ key: "" })));
 });
 
+test("a push inside of another command joins the run", async (context) => {
+  const { synod } = connect();
+  await synod.queue.push("other");
+  await synod.schedule.set("letter", undefined, { everyMs: 86_400_000, commands: [{ "queue.push": { queue: "letters" } }] });
+  const ended = await outcome(context, synod, async ({ client, id }) => {
+    assert.equal((await client.queue.claim("other")).tasks.length, 1);
+    const txn = client.txn();
+    void txn.queue.push("letters");
+    await txn.commit();
+    await client.schedule.fire("letter");
+    await client.send("queue", "push", { queue: "letters" });
+    return id;
+  });
+  const { tasks } = await synod.queue.list("letters");
+  const parents = await Promise.all(tasks.map(async ({ task }) => (await synod.queue.show(task)).parent));
+  assert.deepEqual(parents, [ended.result, ended.result, ended.result]);
+});
+
 test("a strict task fails if JSON loses a part of its result", async (context) => {
   for (const part of [new Map([[1, 2]]), new Set([1]), NaN])
     assert.match((await outcome(context, connect().synod, () => ({ part }))).reason ?? "", /JSON cannot keep/);

@@ -6,7 +6,7 @@ use super::wire::problem::{No, Problem};
 use std::sync::Arc;
 use synod_core::catalogue::Spec;
 use synod_core::entry::{Envelope, Guard, task_key};
-use synod_core::ids::Fence;
+use synod_core::ids::{Fence, Serial};
 use synod_node::node::{Handle, Submission};
 
 /// The caller with its space and options.
@@ -68,6 +68,7 @@ impl<'r> Admitted<'r> {
             signed: None,
             tracestate: self.options.tracestate,
             baggage: self.options.baggage,
+            parent: self.options.parent.map(Serial),
         }
     }
 }

@@ -107,7 +107,7 @@ fn table_path(name: &str, verb: Option<TableVerb>) -> Value {
         _ => read(include_str!("openapi/tables.json"))[name].take(),
     };
     path["parameters"] = verb.iter().map(|_| shared("table")).collect();
-    let of_one_space = ["min_index", "task", "if_lock", "if_term"].map(shared);
+    let of_one_space = ["min_index", "task", "parent", "if_lock", "if_term"].map(shared);
     for (method, suffix) in [("get", ""), ("post", if path.get("get").is_some() { ".post" } else { "" })] {
         let Some(operation) = path.get_mut(method) else { continue };
         operation["operationId"] = format!("dht.{name}{suffix}").into();
@@ -128,8 +128,9 @@ fn operation(spec: &Spec, by_get: bool) -> Value {
     let mut parameters: Vec<Value> = ["agent", "pretty"].map(shared).into();
     match spec.class {
         Class::Query => parameters.extend(["min_index", "at"].map(shared)),
-        _ => parameters
-            .extend(["key", "task", "sequence", "if_lock", "if_term", "timeout", "traceparent"].map(shared)),
+        _ => parameters.extend(
+            ["key", "task", "parent", "sequence", "if_lock", "if_term", "timeout", "traceparent"].map(shared),
+        ),
     }
     if by_get {
         parameters.extend(spec.fields.iter().map(|field| {

@@ -103,7 +103,7 @@ impl Queues<'_> {
         function: impl FnOnce(Run) -> Fut,
     ) -> Result<Ran, Error> {
         let lease = self.keep(task.clone());
-        let space = lease.space.traced(crate::Trace::of_task(&task.grant));
+        let space = lease.space.traced(crate::Trace::of_task(&task.grant)).with_parent(task.task);
         let run = Run { space, task: Arc::new(task), options, shared: Arc::default() };
         run.load().await?;
         let ended = tokio::select! {

@@ -6,6 +6,7 @@ use super::{Failure, INSIDE, Run, State};
 use crate::doubts;
 use crate::error::Error;
 use crate::space::Space;
+use crate::step_keys::StepKey;
 use crate::verbs::queue::full::{self as queue, EmitChunk, FinishUsage, StepsStep, SuspendWait};
 use crate::verbs::{Verb, space};
 use serde::Serialize;
@@ -13,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The longest pause between two tries, as a multiple of the first.
@@ -67,6 +68,7 @@ pub struct RunningStep {
     used: Arc<Used>,
     settled: Arc<Mutex<[u64; 4]>>,
     has_read_key: Arc<AtomicBool>,
+    known_key: Arc<OnceLock<Arc<StepKey>>>,
     repeat: Option<Repeat>,
 }
 
@@ -164,6 +166,8 @@ impl Run {
                 self.with(|state| state.replay.begin_try(&call));
                 let used = Arc::new(Used(self.clone(), Mutex::default()));
                 let settled = Arc::<Mutex<[u64; 4]>>::default();
+                // The function may drop its step before it sends the key.
+                let known_key = Arc::<OnceLock<_>>::default();
                 let (step, began) = (
                     RunningStep {
                         key: call.key.clone(),
@@ -171,6 +175,7 @@ impl Run {
                         used: used.clone(),
                         settled: settled.clone(),
                         has_read_key: has_read_key.clone(),
+                        known_key: known_key.clone(),
                         repeat: call.repeat.clone(),
                     },
                     Instant::now(),
@@ -366,7 +371,8 @@ impl Run {
 impl RunningStep {
     /// A key for outside services that is the same in every try, and new after a restart or a retry from a step.
     ///
-    /// As a request key for Synod, send it through [`Space::with_keys_of`].
+    /// As a request key for Synod, or as part of one, it is carried out once for the task, whichever worker holds it.
+    /// Send it while the step runs, and as the agent that holds the task.
     pub async fn key(&self) -> Result<String, Failure> {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
         let own = self.run().with(|state| state.replay.restarts.get(&self.key).copied());
@@ -378,14 +384,11 @@ impl RunningStep {
             self.run().stop(repeat).await;
         }
         self.has_read_key.store(true, Ordering::Relaxed);
-        Ok(synod_values::steps::key(
-            &space.identity().await?,
-            task.task,
-            restarts,
-            inside.as_deref(),
-            name,
-            *occurrence,
-        ))
+        let identity = space.identity().await?;
+        let key =
+            synod_values::steps::key(&identity, task.task, restarts, inside.as_deref(), name, *occurrence);
+        self.known_key.get_or_init(|| space.synod.inner.step_keys.add(&key, task.task, space));
+        Ok(key)
     }
 
     /// Counts what the step has used, for budgets.

@@ -36,6 +36,15 @@ impl<'a> Opened<'a> {
         self.envelope.principal.is_empty() && self.from.rest().starts_with(&[0, verbs::EPOCH])
     }
 
+    /// Whether the request reports that others were lost.
+    pub fn reports_loss(&self) -> bool {
+        self.envelope.principal.is_empty()
+            && self.from.rest().starts_with(&[0, verbs::REPAIR])
+            && self
+                .decode()
+                .is_ok_and(|it| matches!(it.command, Command::Space(verbs::Command::Repair(it)) if it.lost))
+    }
+
     /// How long the node was stopped, in milliseconds, if the request reports that.
     pub fn stood_still(&self) -> Option<u64> {
         let own = self.envelope.principal.is_empty() && self.from.rest().starts_with(&[0, verbs::GO_ON]);

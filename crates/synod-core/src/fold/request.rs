@@ -116,7 +116,7 @@ impl Fold {
 
     /// Resets what is counted and noted for one request or deferred transaction.
     pub(super) fn begin_request(&mut self) {
-        (self.effort, self.causes.usual) = (Default::default(), None);
+        (self.effort, self.causes.usual, self.causes.named) = (Default::default(), None, None);
         self.causes.ended.clear();
     }
 
@@ -200,6 +200,9 @@ impl Fold {
             };
         }
         self.resolve(envelope)?;
+        self.causes.named = envelope.parent.filter(|task| {
+            self.settings().rules().requests_have_parents() && self.machines.queue.binds(*task)
+        });
         self.memo.trace = envelope.trace.map(Into::into);
         self.memo.carried = [envelope.tracestate.map(Into::into), envelope.baggage.map(Into::into)];
         if envelope.signed.is_some()
@@ -258,9 +261,9 @@ impl Fold {
             Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
             // The tasks of the run come from the task of the agent that fires it.
             Command::Schedule(schedule::Command::Fire(_)) if self.settings().rules().checks_causes() => {
-                if let (None, [task]) =
-                    (self.causes.usual, &self.machines.queue.held_by(self.memo.caller.agent)[..])
-                {
+                let mut held = self.machines.queue.held_by(self.memo.caller.agent);
+                held.retain(|task| self.causes.named.is_none_or(|named| named == *task));
+                if let (None, [task]) = (self.causes.usual, &held[..]) {
                     self.causes.usual = Some(self.machines.queue.origin_from(*task));
                 }
             }

@@ -125,7 +125,7 @@ impl Fold {
             self.memo.valid = false;
         }
         if repair.lost {
-            self.out.react(Reaction::RequestsLost);
+            self.out.react(Reaction::RequestsLost { until: repair.clock.unwrap_or_default().max(self.time) });
         }
         self.out.event(&verbs::Repaired { what: repair.what });
         self.out.reply(&verbs::Nothing {})

@@ -416,7 +416,7 @@ impl Hooks for Queues {
     fn react(&mut self, reaction: &Reaction, moment: Timestamp, settings: &Settings, out: &mut Out) {
         match reaction {
             // A new task with the number of a lost one would get its idempotency keys and its signals.
-            Reaction::RequestsLost if settings.rules().keeps_cancels() => {
+            Reaction::RequestsLost { .. } if settings.rules().keeps_cancels() => {
                 out.skip_serials();
                 self.skip_numbers(settings.rules());
             }
@@ -442,6 +442,9 @@ impl Hooks for Queues {
                 }
             }
             Reaction::Orphaned => self.sweep(moment.time, settings, &mut { settings.wake_max }, out),
+            Reaction::Moot { matter, subject } => {
+                self.close_question(*matter, subject.clone(), moment.time, settings, out)
+            }
             Reaction::Watched { task } => self.watch(*task, out),
             Reaction::Overspent { of, name, spent } => self.note_spent(*of, name, Some(spent)),
             Reaction::NoMore { of, name } => self.press_again(&(*of as u32, name.clone()), moment.time, out),

@@ -18,15 +18,16 @@
 //!
 //! Time can jump: no node was running, the wall clock was accepted, or a wake-up budget was used up.
 //! Then several runs are due at once, or one is late, and `missed` decides what happens (see `run`).
-//! A new epoch changes nothing about a schedule.
+//! A new epoch changes nothing about a schedule. After a restore, a person decides about the runs that are due (see `doubts`).
 //!
-//! Invariants: no two runs of a schedule have the same planned time, and planned times rise as long as the schedule's times stay; a running schedule has a timer, a paused one has none; an event names every run, and counts the skipped ones.
+//! Invariants: no two runs of a schedule have the same planned time, and planned times rise as long as the schedule's times stay, except for those that a person has allowed; a running schedule has a timer, a paused one has none; an event names every run, and counts the skipped ones.
 //!
 //! Not included: jitter (left to the workers that are called); waiting for the last run to end (use a queue's concurrency key); results (see the event log).
 //!
-//! Modules: `vocabulary`, `rows`, `times` (calculates the times), `set`, `run` (what happens at them), `manage`, `ask`, `why`.
+//! Modules: `vocabulary`, `rows`, `times` (calculates the times), `set`, `run` (what happens at them), `doubts`, `manage`, `ask`, `why`.
 
 mod ask;
+mod doubts;
 mod manage;
 mod rows;
 mod run;
@@ -39,8 +40,8 @@ pub use vocabulary::*;
 
 use crate::ids::{Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Verdict, View};
-use crate::machines::Halt;
 use crate::machines::space::Commands;
+use crate::machines::{Halt, Matter};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{Code, Refusal};
@@ -48,7 +49,10 @@ use crate::settings::Settings;
 use crate::tables::{Bodies, Body, Cell, Map, Table, Timers};
 use crate::told::Told;
 use crate::{machine, tables};
-use rows::{Plan, Run, Timing};
+use rows::{Doubt, Plan, Run, Timing};
+
+/// The shortest time for which an open question keeps a schedule that is over.
+const RECHECK_MS: u64 = 60_000;
 
 tables! {
     /// The state of all schedules.
@@ -71,6 +75,11 @@ tables! {
     } later {
         /// Who paused a schedule.
         halts: Table<Halt>,
+    } later {
+        /// Runs that were due after a restore.
+        doubts: Table<Doubt>,
+        /// The doubts whose runs a person has allowed.
+        allowed: Timers,
     }
 }
 
@@ -79,7 +88,7 @@ machine!(Schedules = 11 "schedule", has in names);
 impl Schedules {
     /// The places of the payloads that later runs will get.
     pub fn places_to_send(&self) -> impl Iterator<Item = (crate::ids::Index, u32)> {
-        let is_over = |key| self.tables.runs.get(key).is_none_or(|run| run.state == State::Over);
+        let is_over = |key| self.state_of(key).0 == State::Over && self.doubts_of(key).next().is_none();
         let plans = self.tables.plans.iter().filter(move |(key, _)| !is_over(*key));
         let bodies = plans.flat_map(|(_, plan)| plan.deferred.payloads(&self.tables.bodies));
         bodies.map(|body| (body.view().index, body.view().ordinal))
@@ -88,6 +97,7 @@ impl Schedules {
 
 impl Hooks for Schedules {
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {
+        self.make_up(moment, budget, out);
         while let Some((at, key)) = self.tables.timers.first()
             && at <= moment.time
             && *budget > 0
@@ -96,7 +106,13 @@ impl Hooks for Schedules {
                 Some(Run { state: State::Running, .. }) => self.tick(key, at, moment, settings, budget, out),
                 _ => {
                     *budget -= 1;
-                    self.forget(key);
+                    if self.doubts_of(key).next().is_none() {
+                        self.forget(key);
+                    } else {
+                        self.tables
+                            .timers
+                            .set(key, moment.time.plus(settings.schedule_keep_ms.max(RECHECK_MS)));
+                    }
                 }
             }
         }
@@ -109,12 +125,23 @@ impl Hooks for Schedules {
     }
 
     fn due(&self) -> Option<Millis> {
-        self.tables.timers.due().filter(|_| *self.tables.still.get() == 0)
+        let first = self.tables.timers.due().into_iter().chain(self.tables.allowed.due()).min();
+        first.filter(|_| *self.tables.still.get() == 0)
     }
 
-    fn react(&mut self, reaction: &Reaction, _: Timestamp, _: &Settings, _: &mut Out) {
-        if let Reaction::SpacePaused(paused) = *reaction {
-            self.tables.still.set(paused.into());
+    fn react(&mut self, reaction: &Reaction, moment: Timestamp, settings: &Settings, out: &mut Out) {
+        match reaction {
+            Reaction::SpacePaused(paused) => self.tables.still.set((*paused).into()),
+            Reaction::RequestsLost { until } if settings.rules().doubts_firings() => {
+                self.doubt(*until, moment.time, settings, out)
+            }
+            Reaction::Decided { matter: Matter::Firing, subject, yes, .. } => {
+                self.decide(subject, *yes, moment.time, out)
+            }
+            Reaction::Unasked { matter: Matter::Firing, subject } => {
+                self.decide(subject, false, moment.time, out)
+            }
+            _ => {}
         }
     }
 
@@ -177,6 +204,10 @@ impl Hooks for Schedules {
         }
         let is_paused = |key| self.state_of(key).0 == State::Paused;
         assert!(tables.halts.iter().all(|(key, _)| is_paused(key)), "only paused schedules have a halt");
+        let is_sound = |doubt: &Doubt| tables.plans.has(doubt.schedule) && !doubt.ticks.is_empty();
+        assert!(tables.doubts.iter().all(|(_, doubt)| is_sound(doubt)), "a doubt has a schedule and runs");
+        let mut allowed = tables.allowed.before(Millis(u64::MAX));
+        assert!(allowed.all(|(_, key)| tables.doubts.has(key)), "only doubts are allowed");
         assert_eq!(tables.timers.len(), timers, "only schedules have timers");
         assert_eq!(tables.bodies.len(), bodies, "only payloads of commands are kept");
         assert_eq!(*tables.bytes.get(), bytes, "bytes are counted");

@@ -200,6 +200,8 @@ record! {
         token: Option<Digest>,
         /// Whether requests were lost. Versions of texts then continue higher, because clients may still have lost ones.
         lost: bool,
+        /// The node's wall clock. After the restore of an old backup, the time of the space is behind it.
+        clock: Option<Millis>,
     }
     /// Payloads are erased: from state at once, from disk as soon as each replica has rewritten the files that contain them.
     pub struct Erased {
@@ -229,6 +231,8 @@ record! {
 pub(crate) const EPOCH: u8 = 2;
 /// The tag of `space.go_on`, for the same reason.
 pub(crate) const GO_ON: u8 = 18;
+/// The tag of `space.repair`, for the same reason.
+pub(crate) const REPAIR: u8 = 14;
 
 verbs! {
     /// Commands of a space as a whole.

@@ -76,7 +76,7 @@ const SKIPPED: u64 = 100_000_000;
 
 impl Hooks for Texts {
     fn react(&mut self, reaction: &Reaction, _: Timestamp, _: &Settings, _: &mut Out) {
-        if matches!(reaction, Reaction::RequestsLost) {
+        if matches!(reaction, Reaction::RequestsLost { .. }) {
             self.tables.skipped.set(self.tables.skipped.get() + SKIPPED);
         }
     }

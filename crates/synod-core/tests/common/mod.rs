@@ -37,12 +37,14 @@ pub struct Who<'a> {
     pub guard: Option<Guard<'a>>,
     /// Whether the node has verified the signatures in the request.
     pub verified: bool,
+    /// The task that its pushes come from.
+    pub parent: Option<u64>,
 }
 
 impl<'a> Who<'a> {
     /// An agent of the owner.
     pub const fn agent(agent: &'a str) -> Self {
-        Who { principal: OWNER, agent, key: None, sequence: None, guard: None, verified: false }
+        Who { principal: OWNER, agent, key: None, sequence: None, guard: None, verified: false, parent: None }
     }
 
     /// The node itself.
@@ -51,9 +53,9 @@ impl<'a> Who<'a> {
     }
 
     fn envelope(&self) -> Envelope<'a> {
-        let Who { principal, agent, key, sequence, guard, verified } = *self;
-        let guards = guard.into_iter().collect();
-        Envelope { principal, agent, key, sequence, guards, verified, ..Envelope::default() }
+        let Who { principal, agent, key, sequence, guard, verified, parent } = *self;
+        let (guards, parent) = (guard.into_iter().collect(), parent.map(synod_core::ids::Serial));
+        Envelope { principal, agent, key, sequence, guards, verified, parent, ..Envelope::default() }
     }
 }
 

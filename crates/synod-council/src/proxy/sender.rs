@@ -70,7 +70,7 @@ impl Sender {
             }
             self.is_known.store(true, Relaxed);
         }
-        let older = (!self.is_upgraded()).then(|| without_baggage(request));
+        let older = (!self.is_upgraded()).then(|| without_context(request));
         let signed = self.client.sign(older.as_ref().unwrap_or(request), nonce);
         Ok(match request::check(&self.client.space, signed).and_then(check_use) {
             Ok(checked) => {
@@ -191,10 +191,14 @@ fn motion(command: &str, fields: &str) -> String {
     format!("synod council propose command {command} '{}'", fields.replace('\'', "\\u0027"))
 }
 
-fn without_baggage(request: &Request) -> Request {
+fn without_context(request: &Request) -> Request {
     let mut from = Reader::new(&request.bytes);
-    let envelope =
-        Envelope { tracestate: None, baggage: None, ..Envelope::get(&mut from).unwrap_or_default() };
+    let envelope = Envelope {
+        tracestate: None,
+        baggage: None,
+        parent: None,
+        ..Envelope::get(&mut from).unwrap_or_default()
+    };
     Request { bytes: [&Request::new(&envelope).bytes, from.rest()].concat(), ..request.clone() }
 }
 

@@ -188,7 +188,7 @@ fn a_proposer_cannot_speak_as_the_node() {
         verbs::Command::TurnBack(verbs::TurnBack { to: Millis(1) }),
         verbs::Command::Epoch(verbs::OpenEpoch { version: "" }),
         verbs::Command::Mark(verbs::Mark {}),
-        verbs::Command::Repair(verbs::Repair { what: "all", token: Some([1; 32]), lost: false }),
+        verbs::Command::Repair(verbs::Repair { what: "all", token: Some([1; 32]), lost: false, clock: None }),
         verbs::Command::Members(verbs::Members {
             number: 2,
             members: space.roll.members.clone(),

@@ -153,7 +153,8 @@ impl Opening<'_> {
 
     /// Writes the repairs since the last start into the log. Warns if the token in the token file is unknown to the space.
     fn log_repairs(&self, space: &mut Space, revocations: &[Request]) -> Result<(), StartError> {
-        let done = repairs::waiting(self.dir, revocations).map_err(StartError::io("read", self.dir))?;
+        let now = synod_core::ids::Millis(space.shared.source.wall_ms());
+        let done = repairs::waiting(self.dir, revocations, now).map_err(StartError::io("read", self.dir))?;
         if !done.is_empty() {
             let full = space.write_own(&done).map_err(|Fatal(what)| self.lost(what))?;
             full.map_or(Ok(()), |full| Err(self.lost(full.to_string())))?;

@@ -34,7 +34,7 @@ fn restored(dir: &Path) -> House {
     let said = house.run(&["restore", dir.to_str().unwrap()]);
     assert_eq!(said.exit, 0, "{said:?}");
     assert!(said.out.contains("budgets, rights and redactions are as of that time"), "{said:?}");
-    assert!(said.out.contains("schedules may fire again"), "{said:?}");
+    assert!(said.out.contains("schedules that were due since then ask"), "{said:?}");
     house.start();
     house
 }
@@ -57,6 +57,33 @@ fn the_answer_to_a_lost_question_fits_no_new_one() {
     let answer = |id: &str| house.run(&["queue", "answer", &task, "yes", "--question-id", id]);
     assert!(answer(&lost).err.contains("was answered, withdrawn or has timed out"));
     assert_eq!(answer(&new).exit, 0);
+}
+
+#[test]
+fn a_schedule_that_was_due_after_the_backup_fires_only_if_a_person_says_so() {
+    let (house, copy) = (House::open(), House::empty());
+    let dir = copy.path().join("backup");
+    let count = |house: &House, name: &str| house.ask("schedule show wages")[name].as_u64().unwrap();
+    house.ask("queue push wages");
+    house.ask("schedule set wages --every-ms 1s --commands [{\"queue.push\":{\"queue\":\"wages\"}}]");
+    house.json(&["backup", dir.to_str().unwrap()]);
+    let kept = count(&house, "fired");
+    until("the schedule has fired after the backup", || count(&house, "fired") > kept);
+    for answer in ["skip", "fire now"] {
+        let mut house = restored(&dir);
+        house.ask("schedule pause wages");
+        house.kill();
+        house.start();
+        let (inbox, fired) = (house.run(&["inbox"]).out, count(&house, "fired"));
+        assert!(inbox.contains("schedule `wages` was due") && count(&house, "left_out") == 0, "{inbox}");
+        let question = house.ask("queue list fleet --state parked")["tasks"][0]["task"].to_string();
+        house.json(&["answer", &question, answer]);
+        let (more, is_skipped) = (u64::from(answer != "skip"), answer == "skip");
+        until("the answer has its effect", || {
+            count(&house, "fired") == fired + more && (count(&house, "left_out") > 0) == is_skipped
+        });
+        assert_eq!(house.ask("queue stats wages")["pushed"], 1 + fired + more);
+    }
 }
 
 /// What was acknowledged so far.

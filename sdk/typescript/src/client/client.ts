@@ -52,6 +52,8 @@ const LEASES = new Set([
   "lock/release",
   "lock/renew",
 ]);
+/** The requests that can push tasks. */
+const PUSHING = new Set(["queue/push", "queue/push_all", "txn", "schedule/fire"]);
 /** How often a stream looks whether its space or journal exists. */
 const LOOK_MS = 200;
 /** The commands that end a lease. */
@@ -298,6 +300,7 @@ export class Synod implements Caller {
     const headers = {
       "idempotency-key": given === undefined ? key() : latin1(given),
       ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }),
+      ...(PUSHING.has(path) && workId !== undefined && this.parent === workId && { "synod-parent": `${workId}` }),
       ...trace,
     };
     const body = typeof fields === "string" ? fields : stringify(fields);

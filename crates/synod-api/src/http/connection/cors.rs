@@ -16,7 +16,7 @@ use hyper::{Method, Response, StatusCode};
 
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST, PUT, PATCH, DELETE");
 const HEADERS: HeaderValue = HeaderValue::from_static(
-    "authorization, baggage, content-type, idempotency-key, last-event-id, mcp-method, mcp-name, mcp-protocol-version, mcp-session-id, range, synod-agent, synod-if-lock, synod-if-term, synod-min-index, synod-sequence, synod-task, synod-timeout-ms, traceparent, tracestate, upload-complete, upload-offset",
+    "authorization, baggage, content-type, idempotency-key, last-event-id, mcp-method, mcp-name, mcp-protocol-version, mcp-session-id, range, synod-agent, synod-if-lock, synod-if-term, synod-min-index, synod-parent, synod-sequence, synod-task, synod-timeout-ms, traceparent, tracestate, upload-complete, upload-offset",
 );
 const EXPOSED: HeaderValue =
     HeaderValue::from_static("mcp-session-id, retry-after, synod-index, synod-repeated");

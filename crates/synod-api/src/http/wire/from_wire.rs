@@ -5,6 +5,7 @@
 //! | `Synod-Agent: NAME` or `NAME@SESSION` | `as` | the acting agent; default: the name of the principal |
 //! | `Idempotency-Key: KEY` | | the request key, up to 128 bytes |
 //! | `Synod-Task: N` | | the request key belongs to this task or job, not to the agent |
+//! | `Synod-Parent: N` | | tasks that the request pushes get the labels and budgets of this task |
 //! | `Synod-Sequence: SESSION/SEQ` | | the request key as counted by a client library |
 //! | `Synod-Timeout-Ms: N` | | drop the request if it is not written within this time |
 //! | `Synod-Min-Index: N` | `min_index` | answer as of this index or later |
@@ -31,8 +32,8 @@ use synod_core::settings::Settings;
 use synod_core::trace::{BAGGAGE_MAX, STATE_MAX};
 use synod_node::node::At;
 
-/// The headers with one value: agent, request key, the same as (session, seq), deadline, minimum index, trace context, task of the key.
-static SINGLE: [&str; 9] = [
+/// The headers with one value: agent, request key, the same as (session, seq), deadline, minimum index, trace context, task of the key, parent.
+static SINGLE: [&str; 10] = [
     "synod-agent",
     "idempotency-key",
     "synod-sequence",
@@ -42,6 +43,7 @@ static SINGLE: [&str; 9] = [
     "tracestate",
     "baggage",
     "synod-task",
+    "synod-parent",
 ];
 /// Guards: one header for each of [`GUARDS`], in their order.
 const IF: [&str; 2] = ["synod-if-lock", "synod-if-term"];
@@ -70,6 +72,8 @@ pub struct RequestOptions<'r> {
     pub key: Option<&'r str>,
     /// The task or job that it belongs to.
     pub task: Option<u64>,
+    /// The task that pushed tasks come from.
+    pub parent: Option<u64>,
     /// The request key as (session, seq).
     pub sequence: Option<(u64, u64)>,
     /// Guards: the machine that checks it, a name, and a fence.
@@ -108,7 +112,7 @@ impl<'r> RequestOptions<'r> {
         headers: impl Iterator<Item = (&'r str, &'r [u8])>,
         query: Option<&'r str>,
     ) -> Result<Self, No> {
-        let (mut options, mut first) = (RequestOptions::default(), [None; 9]);
+        let (mut options, mut first) = (RequestOptions::default(), [None; SINGLE.len()]);
         for (name, value) in headers {
             if let Some(at) = SINGLE.iter().position(|single| single.eq_ignore_ascii_case(name)) {
                 first[at].get_or_insert((SINGLE[at], value));
@@ -117,7 +121,7 @@ impl<'r> RequestOptions<'r> {
                 options.guards.push(parse_guard(GUARDS[at], Cow::Borrowed(text.trim()))?);
             }
         }
-        let [agent, key, counted, timeout, min_index, trace, state, baggage, task] = first;
+        let [agent, key, counted, timeout, min_index, trace, state, baggage, task, parent] = first;
         options.agent = text(agent)?.map(Cow::Borrowed);
         options.key = text(key)?.map(unquoted);
         if options.key.is_some_and(|key| key.is_empty() || key.len() > KEY_MAX) {
@@ -126,6 +130,7 @@ impl<'r> RequestOptions<'r> {
             )));
         }
         options.task = text(task)?.map(|n| number("Synod-Task", n)).transpose()?;
+        options.parent = text(parent)?.map(|n| number("Synod-Parent", n)).transpose()?;
         options.sequence = text(counted)?.map(sequence).transpose()?;
         if options.key.is_some() && options.sequence.is_some() {
             return Err(invalid(

@@ -158,8 +158,8 @@ impl Queues {
             Matter::Pushes if yes => self.free_pusher(&subject, cx.now()),
             _ => {}
         }
-        // A no holds until its limit is lifted; a pause has to be ended first.
-        if yes || matter == Matter::Pushes {
+        // A no holds until its limit is lifted; a pause has to be ended first, and a firing is asked about only once.
+        if yes || matches!(matter, Matter::Pushes | Matter::Firing) {
             self.tables.decisions.del(&(matter as u32, subject.clone()));
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);

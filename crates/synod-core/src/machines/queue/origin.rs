@@ -56,6 +56,14 @@ impl Queues {
         Ok(Some(origin))
     }
 
+    /// Whether a task is unfinished, and has labels, an account or budgets that must cover what it pushes.
+    ///
+    /// Only such a task is taken as the parent of a request: with any other, a long chain of tasks would meet `generations_max`, which programs of release 0.3 do not expect.
+    pub(crate) fn binds(&self, task: Serial) -> bool {
+        self.is_unfinished(task)
+            && (self.is_limited(task) || self.account_of(task).is_some() || !self.labels(task).is_empty())
+    }
+
     /// The origin of the tasks that this one leads to.
     pub(crate) fn origin_from(&self, parent: Serial) -> Origin {
         let above = self.tables.origins.get(parent);

@@ -2,7 +2,7 @@
 
 use super::vocabulary::{Last, Missed, State};
 use crate::deferred::Deferred;
-use crate::ids::Millis;
+use crate::ids::{Millis, Serial};
 use crate::record;
 
 record! {
@@ -54,6 +54,17 @@ record! {
         under_way: Vec<Millis>,
         /// Outcome of the latest run.
         last: Option<Last>,
+    }
+    /// Runs that were due after a restore, and that the lost node may have carried out.
+    pub(crate) struct Doubt {
+        /// Their schedule.
+        schedule: Serial,
+        /// Planned time of the first.
+        first: Millis,
+        /// Planned times of those to carry out after a yes, oldest first.
+        ticks: Vec<Millis>,
+        /// Number of earlier ones, which the first of those makes up for.
+        missed: u64,
     }
 }
 

@@ -70,7 +70,7 @@ impl Schedules {
         }
     }
 
-    fn leave_out(&mut self, key: Serial, ticks: u64, first: Millis, out: &mut Out) {
+    pub(super) fn leave_out(&mut self, key: Serial, ticks: u64, first: Millis, out: &mut Out) {
         if ticks == 0 {
             return;
         }
@@ -82,7 +82,7 @@ impl Schedules {
         }
     }
 
-    fn fire_tick(
+    pub(super) fn fire_tick(
         &mut self,
         key: Serial,
         tick: Millis,

@@ -25,6 +25,10 @@ impl Schedules {
             plan.timing.local(plan.since),
             plan.deferred.principal,
         ));
+        let asked = self.doubts_of(key).filter(|(key, _)| self.tables.allowed.get(*key).is_none());
+        because.extend(asked.map(|(_, doubt)| {
+            format!("it {}; a person has been asked, see `synod inbox`", doubt.describe(plan))
+        }));
         because.push(describe_counts(run));
         if let Some(last) = &run.last {
             because.push(describe_last(view, plan, last));

@@ -12,6 +12,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use synod_core::entry::{Digest, Envelope, Request};
 use synod_core::fold::Fold;
+use synod_core::ids::Millis;
 use synod_core::machines::space as verbs;
 
 /// This file in a space says that its member takes it over from a lost majority. It is removed when the log says so.
@@ -19,7 +20,8 @@ pub(crate) const TAKEN_OVER: &str = "taken-over";
 
 /// The request that says so, while that file exists.
 pub(crate) fn taken_over(space: &Path) -> Option<Request> {
-    let repair = verbs::Repair { what: "recovered from one member of a cluster", token: None, lost: true };
+    let what = "recovered from one member of a cluster";
+    let repair = verbs::Repair { what, token: None, lost: true, clock: None };
     space.join(TAKEN_OVER).exists().then(|| own(&verbs::Command::Repair(repair)))
 }
 
@@ -57,6 +59,7 @@ pub(crate) fn new_owner(token: Digest) -> Request {
         what: "the owner has a new token",
         token: Some(token),
         lost: false,
+        clock: None,
     }))
 }
 
@@ -74,8 +77,8 @@ pub(crate) fn revocations(fold: &Fold) -> Vec<Request> {
     first.map(revoke).collect()
 }
 
-/// The recorded repairs as requests. `revocations` are those of all principals but the owner.
-pub(crate) fn waiting(space: &Path, revocations: &[Request]) -> io::Result<Vec<Request>> {
+/// The recorded repairs as requests. `revocations` are those of all principals but the owner, and `now` is the wall clock.
+pub(crate) fn waiting(space: &Path, revocations: &[Request], now: Millis) -> io::Result<Vec<Request>> {
     let text = read(space)?;
     let repairs = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     Ok(repairs
@@ -86,7 +89,8 @@ pub(crate) fn waiting(space: &Path, revocations: &[Request]) -> io::Result<Vec<R
             // Far below the size limit of the log.
             let what: String = repair["what"].as_str().unwrap_or("repaired").chars().take(500).collect();
             let token = repair["token"].as_str().and_then(unhex);
-            vec![own(&verbs::Command::Repair(verbs::Repair { what: &what, token, lost: token.is_none() }))]
+            let repair = verbs::Repair { what: &what, token, lost: token.is_none(), clock: Some(now) };
+            vec![own(&verbs::Command::Repair(repair))]
         })
         .collect())
 }

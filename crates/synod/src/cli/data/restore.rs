@@ -67,7 +67,9 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             .then(|| format!("{} parts of artefacts were lost before the backup", manifest.lacking)),
     );
     lines.push("budgets, rights and redactions are as of that time too: lower budgets by what was spent since, and repeat revocations and redactions".into());
-    lines.push("schedules may fire again for the time since then, with new idempotency keys: check what those runs have done before you start workers".into());
+    lines.push(
+        "schedules that were due since then ask whether to fire; after the start, see: synod inbox".into(),
+    );
     lines.push(format!("restored into {0}; start it with: synod serve --data {0}", data.display()));
     let report = json!({"data": data, "from": dir, "taken": manifest.taken, "spaces": manifest.spaces, "files": manifest.files.len(), "bytes": all, "aside": aside});
     place.say(report, lines.join("\n"))

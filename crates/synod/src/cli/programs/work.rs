@@ -110,7 +110,8 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
     let concurrency = matches.word("concurrency").unwrap_or("1").parse().ok();
     let fatal: Result<Vec<i32>, _> = matches.list("fatal-on").iter().map(|code| code.parse()).collect();
     let mut env = place.env(&name);
-    env.push(source.env());
+    // A program may change SYNOD_SPACE and SYNOD_AGENT for its commands.
+    env.extend([source.env(), ("SYNOD_HOLDER", format!("{}/{name}", place.space))]);
     env.extend(matches.is("strict").then(|| ("SYNOD_STRICT", "1".to_owned())));
     let plan = Arc::new(Plan {
         source,

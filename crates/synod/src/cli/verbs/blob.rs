@@ -46,7 +46,8 @@ pub fn command(machine: Command) -> Command {
 /// Stores the content that the command line contains.
 pub async fn put_content(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let spec = grammar::spec("blob", "put");
-    let (body, space) = (words::object(spec, matches)?, place.space()?);
+    let (body, space) =
+        (words::object(spec, matches)?, super::own_task::space(place, "blob.put", matches).await?);
     let reply = verb::guarded(&space, spec, matches)?.body(body).send().await?;
     answer(place, &space, &reply).await
 }

@@ -139,6 +139,7 @@ pub async fn run(place: &Place, verb: &str, matches: &ArgMatches) -> Result<Exit
         }
         _ => {
             let spec = grammar::find("kv", verb).unwrap_or_else(|| grammar::spec("space", verb));
+            super::own_task::check_for_table(place, matches)?;
             let reply = send(&table, spec, matches, words::object(spec, matches)?).await?;
             match spec.machine {
                 "kv" => verb::answer(place, spec, &reply),

@@ -121,7 +121,7 @@ async fn define(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     if let Some((mistake, line)) = wrong_stage(&text, &body) {
         return Err(mistake.at(file, line));
     }
-    let space = place.space()?;
+    let space = super::own_task::space(place, "pipeline.define", matches).await?;
     let call = space.request("pipeline", "define").body(body.to_string()).key(matches.word(grammar::KEY));
     verb::answer(place, grammar::spec("pipeline", "define"), &call.send().await?)
 }

@@ -30,8 +30,8 @@ pub fn command() -> Command {
 /// Sends the transaction.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (names, body) = commands(&input::text(matches.text("file"))?)?;
-    let answer =
-        super::own_task::space(place, matches).await?.send_txn(&body, matches.word(grammar::KEY)).await?;
+    let space = super::own_task::space(place, "space.txn", matches).await?;
+    let answer = space.send_txn(&body, matches.word(grammar::KEY)).await?;
     let reply: TxnReply = parse(&answer).unwrap_or_default();
     let (paint, mut out) = (Paint::stdout(), String::new());
     for (name, one) in names.iter().zip(&reply.replies) {

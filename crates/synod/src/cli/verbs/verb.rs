@@ -40,8 +40,7 @@ pub async fn send_body(
     body: String,
 ) -> Result<Exit, Failure> {
     let at = matches.word(grammar::AT).map(place::at).transpose()?;
-    let space = own_task::space(place, matches).await?;
-    let body = own_task::with_parent(place, spec, matches, body).await?;
+    let space = own_task::space(place, &spec.name(), matches).await?;
     if let (false, Ok(Value::Object(fields))) = (place.json, serde_json::from_str(&body))
         && let Some(states) = list::states(spec, &fields)
     {

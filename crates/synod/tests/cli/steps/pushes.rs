@@ -1,4 +1,4 @@
-//! Commands that a script sends belong to its task, whichever worker holds it, and whatever else that holds.
+//! Commands that a script or a durable function sends belong to its task, whichever worker holds it, and whatever else that holds.
 
 use super::*;
 
@@ -35,7 +35,8 @@ fn a_push_joins_the_run_although_its_agent_holds_another_task() {
             synod queue push letters 1.10
             echo '[{"body":1.10}]' | synod queue push-all letters -
             synod step letter -- sh -c 'synod queue push letters 1.10 --request-key $SYNOD_STEP_KEY'
-            synod queue push unrelated --request-key daily
+            synod queue push letters 1.10 --request-key daily
+            echo '[{"queue.push":{"queue":"letters","body":1.10}}]' | synod txn -
             synod step others -- sh -ec '
                 synod queue push unrelated --as magpie --request-key $SYNOD_STEP_KEY
                 synod queue push unrelated --space elsewhere --request-key $SYNOD_STEP_KEY'"#;
@@ -45,8 +46,106 @@ fn a_push_joins_the_run_although_its_agent_holds_another_task() {
         let letters: Vec<_> = listed(&house, "letters").iter().map(show).collect();
         let is_right =
             |it: &&String| it.contains(&format!(r#""parent":{task},"#)) && it.contains(r#""body":1.10"#);
-        assert_eq!(letters.iter().filter(is_right).count(), 3, "{terms}: {letters:?}");
+        assert_eq!(letters.iter().filter(is_right).count(), 5, "{terms}: {letters:?}");
         let others: Vec<_> = listed(&house, "unrelated").iter().map(show).collect();
-        assert!(others.len() == 2 && !others.concat().contains(r#""parent""#), "{others:?}");
+        assert!(others.len() == 1 && !others.concat().contains(r#""parent""#), "{others:?}");
     }
+}
+
+#[test]
+fn several_tasks_share_a_request_key_of_the_script() {
+    let house = House::open();
+    house.ask("queue push q --labels tenant=1");
+    house.ask("queue push q --labels tenant=2");
+    drain_with(&house, &["--as", "heron"], "synod queue push reports --request-key daily");
+    assert_eq!((listed(&house, "q --state done").len(), listed(&house, "reports").len()), (2, 1));
+}
+
+#[test]
+fn a_script_that_has_lost_its_lease_cannot_use_the_key_of_its_step() {
+    let house = House::open();
+    let task = push(&house);
+    let fence = &house.ask("queue claim q --as heron")["tasks"][0]["fence"];
+    house.ask(&format!("queue release {task} {fence} --as heron"));
+    let mut command = house.command(&["queue", "push", "letters", "--request-key", "k1"]);
+    command.envs([
+        ("SYNOD_TASK", &*task),
+        ("SYNOD_QUEUE", "q"),
+        ("SYNOD_AGENT", "heron"),
+        ("SYNOD_HOLDER", "default/heron"),
+        ("SYNOD_STEP_KEY", "k1"),
+    ]);
+    let said = Said::from(command.output().unwrap());
+    assert!(said.exit != 0 && said.err.contains("is not leased to you"), "{said:?}");
+}
+
+#[test]
+fn every_command_with_the_key_of_a_step_is_used_once_or_names_the_risk() {
+    let stages = r#"echo '{"pipeline":"p","stages":[{"name":"a"}]}' > p.json; synod pipeline define p.json"#;
+    for command in ["synod blob put --content hello", stages] {
+        let house = House::open();
+        let task = house.ask("queue push q --attempts-max 1")["task"].to_string();
+        let send =
+            format!("{command} --json --request-key $SYNOD_STEP_KEY >> replies\n[ -e sent ] || ! touch sent");
+        std::fs::write(house.path().join("send.sh"), send).unwrap();
+        drain_with(&house, &["--as", "heron"], "synod step send -- sh -e send.sh");
+        house.ask(&format!("queue retry {task}"));
+        drain_with(&house, &["--as", "magpie"], "synod step send -- sh -e send.sh");
+        let replies: Vec<Value> = house.lines("replies").iter().map(|it| it.parse().unwrap()).collect();
+        assert!(replies.len() == 2 && replies[0]["index"] == replies[1]["index"], "{replies:?}");
+    }
+    let (in_table, elsewhere) = ("dht increment sums n", "kv increment n --space elsewhere");
+    for (command, flags, is_refused) in
+        [(in_table, &[][..], true), (elsewhere, &["--strict"], true), (elsewhere, &[], false)]
+    {
+        let house = House::open();
+        house.ask("dht create sums");
+        push(&house);
+        let send = format!("synod {command} --request-key $SYNOD_STEP_KEY");
+        let script = format!(
+            "synod step send -- sh -c '{send} 2> said; echo $? > exits; {send} --as sums 2>> said; echo $? >> exits'"
+        );
+        drain_with(&house, flags, &script);
+        assert_eq!(house.lines("exits"), [if is_refused { "2" } else { "0" }, "0"], "{command}");
+        assert_eq!(house.lines("said").concat().matches("add --as NAME").count(), 1, "{command}");
+    }
+}
+
+#[test]
+fn in_rust_the_key_of_a_step_is_used_once_by_all_workers_and_pushes_join_the_run() {
+    let house = House::open();
+    let task = house.ask("queue push q --backoff-ms 0 --labels tenant=1")["task"].clone();
+    for (name, fails) in [("heron", true), ("magpie", false)] {
+        house.ask("queue push other");
+        house.ask(&format!("queue claim other --as {name}"));
+        let worker = &house.space().agent(name);
+        let function = |run: Run| async move {
+            let space = run.space().clone();
+            let send = |step: synod_client::RunningStep| async move {
+                let key = step.key().await?;
+                drop(step);
+                let push = r#"{"queue":"letters"}"#;
+                space.request("queue", "push").body(push).key(Some(&key)).send().await?;
+                let both = format!(r#"{{"commands":[{{"queue.push":{push}}}]}}"#);
+                space.send_txn(&both, Some(&format!("{key}-more"))).await?;
+                // The worker's own client knows the key too. Other keys remain those of the agent.
+                worker
+                    .request("kv", "increment")
+                    .body(r#"{"key":"once"}"#)
+                    .key(Some(&format!("n-{key}")))
+                    .send()
+                    .await?;
+                space.request("kv", "increment").body(r#"{"key":"each"}"#).key(Some("own")).send().await?;
+                if fails { Err(Failure::new("lost")) } else { Ok(()) }
+            };
+            run.step("send", send).await
+        };
+        block(async {
+            let claimed = worker.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            worker.queue().run(claimed, function).await.unwrap();
+        });
+    }
+    assert_eq!(house.ask(&format!("queue show {task}"))["state"], "done");
+    assert_eq!((listed(&house, "letters").len(), listed(&house, "letters --label tenant=1").len()), (2, 2));
+    assert_eq!(["once", "each"].map(|key| house.ask(&format!("kv get {key}"))["value"].take()), [1, 2]);
 }

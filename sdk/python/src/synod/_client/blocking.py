@@ -39,6 +39,8 @@ if TYPE_CHECKING:
 R = TypeVar("R", bound=Record)
 Self = TypeVar("Self", bound="Client")
 
+_PUSHES_INSIDE = {"txn", "schedule/fire"}
+"""Requests whose pushes get their parent from a header."""
 _LEASES = {"agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"}
 """What the client of a task can still do after its question: keep and give back what blocks hold."""
 _ENDS = {"queue.finish", "pipeline.finish", "mail.ack", "mail.reply", "topic.ack", "auction.done"}
@@ -270,6 +272,8 @@ class Client:
         headers: dict[str, Any] = {**self._headers, "idempotency-key": (self._key or os.urandom(16).hex()).encode()}
         if self._key and self._task is not None:
             headers["synod-task"] = str(self._task)
+        if path in _PUSHES_INSIDE and self._parent is not None and self._parent == self._task:
+            headers["synod-parent"] = str(self._parent)
         if path in _trace.PUSHES:
             headers.update(trace or self._trace_context())
         elif self._follows_spans and (span := _trace.active()):

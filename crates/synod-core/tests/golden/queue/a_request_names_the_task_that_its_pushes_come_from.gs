@@ -1,0 +1,81 @@
+> owl queue.push {"queue":"q","labels":["tenant=1"]}
+> owl queue.push {"queue":"q","labels":["tenant=2"]}
+> owl queue.push {"queue":"q"}
+> heron queue.claim {"queue":"q","max":3}
+---
+  agent.met {"agent":"owl","id":1}
+  queue.pushed {"queue":"q","task":2,"state":"ready"}
+{"task":2,"state":"ready","existing":false}
+  queue.pushed {"queue":"q","task":3,"state":"ready"}
+{"task":3,"state":"ready","existing":false}
+  queue.pushed {"queue":"q","task":4,"state":"ready"}
+{"task":4,"state":"ready","existing":false}
+  agent.met {"agent":"heron","id":5}
+  queue.claimed {"task":2,"fence":6,"agent":"heron","attempt":1}
+  queue.claimed {"task":3,"fence":7,"agent":"heron","attempt":1}
+  queue.claimed {"task":4,"fence":8,"agent":"heron","attempt":1}
+{"tasks":[{"task":2,"fence":6,"attempt":1,"until":31000,"priority":100},{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100},{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100}]}
+
+# The agent holds three tasks, so only the request tells which one pushes.
+> heron parent=$t1 space.txn {"commands":[{"kv.increment":{"key":"n"}},{"queue.push":{"queue":"letters"}}]}
+> heron schedule.set {"schedule":"s","every_ms":60000,"commands":[{"queue.push":{"queue":"letters"}}]}
+> heron parent=$t1 schedule.fire {"schedule":"s"}
+> ask queue.list {"label":"tenant=1"}
+---
+  kv.incremented {"key":"n","revision":9,"value":1}
+  queue.pushed {"queue":"letters","task":10,"state":"ready"}
+{"replies":[{"value":1,"revision":9},{"task":10,"state":"ready","existing":false}]}
+  schedule.set {"schedule":"s","agent":"heron","next":61000}
+{"state":"running","next":61000,"next_local":"Thu 1970-01-01 00:01:01 +00:00","replaced":false}
+  schedule.called {"schedule":"s","agent":"heron"}
+{"next":61000}
+  queue.pushed {"queue":"letters","task":12,"state":"ready"}
+{"tasks":[{"task":2,"queue":"q","state":"leased","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":31000,"holder":"heron","fence":6,"held_since":1000,"stuck":false,"after":[],"options":[],"history":[],"labels":["tenant=1"]},{"task":10,"queue":"letters","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":2,"labels":["tenant=1"]},{"task":12,"queue":"letters","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":2,"labels":["tenant=1"]}]}
+
+# It is no part of the command: another task gets the stored reply.
+> heron key=daily parent=$t1 queue.push {"queue":"reports"}
+> heron key=daily parent=$t2 queue.push {"queue":"reports"}
+> heron key=daily queue.push {"queue":"reports"}
+---
+  queue.pushed {"queue":"reports","task":13,"state":"ready"}
+{"task":13,"state":"ready","existing":false}
+{"task":13,"state":"ready","existing":false}
+{"task":13,"state":"ready","existing":false}
+
+# The parent in a command comes first, and then a task that the transaction ends.
+> heron parent=$t1 queue.push {"queue":"other","parent":$t2}
+> heron parent=$t1 space.txn {"commands":[{"queue.finish":{"task":$t2,"fence":$f2}},{"queue.push":{"queue":"other"}}]}
+> ask queue.list {"label":"tenant=2"}
+---
+  queue.pushed {"queue":"other","task":14,"state":"ready"}
+{"task":14,"state":"ready","existing":false}
+  queue.finished {"task":3}
+  queue.pushed {"queue":"other","task":15,"state":"ready"}
+{"replies":[{"state":"done","tasks":[]},{"task":15,"state":"ready","existing":false}]}
+{"tasks":[{"task":3,"queue":"q","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"done_by":"heron","labels":["tenant=2"]},{"task":14,"queue":"other","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":3,"labels":["tenant=2"]},{"task":15,"queue":"other","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":3,"labels":["tenant=2"]}]}
+
+# A task without labels and budgets, or an ended one, has nothing to pass on.
+> heron parent=$t3 queue.push {"queue":"free"}
+> ask queue.show {"task":$t}
+> heron parent=$t2 queue.push {"queue":"free"}
+> ask queue.show {"task":$t}
+---
+  queue.pushed {"queue":"free","task":16,"state":"ready"}
+{"task":16,"state":"ready","existing":false}
+{"task":16,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
+  queue.pushed {"queue":"free","task":17,"state":"ready"}
+{"task":17,"state":"ready","existing":false}
+{"task":17,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
+
+# An agent cannot swap the run of the task that it holds for another.
+> owner space.grant {"principal":"build","role":"agent"}
+> build/wren queue.claim {"queue":"free"}
+> build/wren parent=$t1 queue.push {"queue":"free"}
+---
+  agent.met {"agent":"owner","id":18}
+  space.granted {"principal":"build","role":"agent"}
+{}
+  agent.met {"agent":"wren","id":19}
+  queue.claimed {"task":16,"fence":20,"agent":"wren","attempt":1}
+{"tasks":[{"task":16,"fence":20,"attempt":1,"until":31000,"priority":100}]}
+denied: you do not hold task 2; name the task that this one comes from as `parent`, or leave it out
