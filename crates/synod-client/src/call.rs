@@ -18,6 +18,11 @@ const PUSHING: [(&str, &str); 4] =
     [("queue", "push"), ("queue", "push_all"), ("space", "txn"), ("schedule", "fire")];
 const LEASING: [(&str, &str); 2] = [("lock", "acquire"), ("election", "campaign")];
 
+tokio::task_local! {
+    /// The space of the run whose function is running, for the other clients of its worker.
+    pub(crate) static RUN_SPACE: Space;
+}
+
 /// A call that is being built. Made by [`Space::request`].
 #[derive(Clone, Debug)]
 pub struct Call<'s> {
@@ -44,7 +49,8 @@ impl Space {
         };
         let (body, key) = (String::new(), self.key.as_deref().map(str::to_owned));
         let is_leasing = LEASING.contains(&(machine, verb));
-        let parent = self.parent.filter(|_| PUSHING.contains(&(machine, verb)));
+        let around = || RUN_SPACE.try_with(|run| run.parent.filter(|_| run.is_same_sender(self))).ok()?;
+        let parent = PUSHING.contains(&(machine, verb)).then(|| self.parent.or_else(around)).flatten();
         let headers = parent.map(|task| ("synod-parent", task.to_string())).into_iter().collect();
         Call { space: self, path, query, is_leasing, body, key, at: None, headers, pause: None }
     }

@@ -185,6 +185,12 @@ impl Space {
         self.agent.as_deref()?.split('@').next()
     }
 
+    /// Whether both act as the same agent in the same space, through the same client.
+    pub(crate) fn is_same_sender(&self, other: &Space) -> bool {
+        Arc::ptr_eq(&self.synod.inner, &other.synod.inner)
+            && (&self.name, self.agent_name()) == (&other.name, other.agent_name())
+    }
+
     /// The same space, with its commands in this trace. An empty one changes nothing.
     pub fn traced(&self, trace: Trace) -> Space {
         let trace = (!trace.headers().is_empty()).then(|| Arc::new(trace));

@@ -112,7 +112,7 @@ impl Queues<'_> {
             () = std::future::ready(()), if run.task.grant["body_redacted"] == true => {
                 Ok(Err(Failure::fatal("its body was redacted; send the work again")))
             }
-            result = function(run.clone()) => Ok(run.ended(result)),
+            result = crate::call::RUN_SPACE.scope(run.space.clone(), function(run.clone())) => Ok(run.ended(result)),
             given_back = run.drive() => match given_back {
                 Ok(()) => Err(Ran::Suspended),
                 Err(failure) => Ok(Err(failure)),

@@ -86,6 +86,17 @@ fn a_schedule_that_was_due_after_the_backup_fires_only_if_a_person_says_so() {
     }
 }
 
+#[test]
+fn an_item_of_a_pipeline_has_a_higher_number_than_those_that_were_lost() {
+    let (house, copy) = (House::open(), House::empty());
+    let dir = copy.path().join("backup");
+    house.json(&["pipeline", "define", "p", "--stages", r#"[{"name":"a"}]"#]);
+    house.json(&["backup", dir.to_str().unwrap()]);
+    let start = |house: &House| house.ask("pipeline start p")["item"].as_u64().unwrap();
+    let lost = (0..5).map(|_| start(&house)).max();
+    assert!(Some(start(&restored(&dir))) > lost, "the writer for Neo4j takes the number as a version");
+}
+
 /// What was acknowledged so far.
 #[derive(Default)]
 struct Ledger {

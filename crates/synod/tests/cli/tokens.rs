@@ -82,3 +82,12 @@ fn a_note_names_an_admins_token_in_a_space_with_limits() {
     assert_eq!(lines.map(|line| noted(line, &night)), [false; 3]);
     assert!(!noted("fleet protect kv.delete", ""));
 }
+
+#[test]
+fn an_empty_prefix_is_granted_with_a_warning() {
+    let house = House::open();
+    for (prefixes, is_empty) in [("", true), ("a/,", true), ("a/,b/", false)] {
+        let said = house.run(&["space", "grant", "build", "agent", "--prefixes", prefixes]);
+        assert_eq!((said.exit, said.err.contains("fits all names")), (0, is_empty), "{said:?}");
+    }
+}

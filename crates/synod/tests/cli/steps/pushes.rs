@@ -125,10 +125,10 @@ fn in_rust_the_key_of_a_step_is_used_once_by_all_workers_and_pushes_join_the_run
                 let key = step.key().await?;
                 drop(step);
                 let push = r#"{"queue":"letters"}"#;
-                space.request("queue", "push").body(push).key(Some(&key)).send().await?;
+                worker.request("queue", "push").body(push).key(Some(&key)).send().await?;
                 let both = format!(r#"{{"commands":[{{"queue.push":{push}}}]}}"#);
                 space.send_txn(&both, Some(&format!("{key}-more"))).await?;
-                // The worker's own client knows the key too. Other keys remain those of the agent.
+                // Keys that are not made from that of a step remain those of the agent.
                 worker
                     .request("kv", "increment")
                     .body(r#"{"key":"once"}"#)
