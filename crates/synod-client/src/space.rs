@@ -175,7 +175,7 @@ impl Space {
 
     /// The same space, in which pushed tasks get the labels and budgets of this task, also in a transaction.
     ///
-    /// The agent must hold the task. [`Run::space`](crate::Run::space) has this already.
+    /// [`Run::space`](crate::Run::space) has this already.
     pub fn with_parent(&self, task: u64) -> Space {
         Space { parent: Some(task), ..self.clone() }
     }

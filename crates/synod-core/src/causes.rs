@@ -23,6 +23,6 @@ pub(crate) struct Causes {
     pub usual: Option<Origin>,
     /// The origins from all tasks that the transaction ends.
     pub ended: Vec<Origin>,
-    /// The task that the request names, if it has labels or budgets to pass on.
+    /// The task whose program has sent the request, if that names one.
     pub named: Option<Serial>,
 }

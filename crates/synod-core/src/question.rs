@@ -21,7 +21,7 @@ choice! {
         Budget = "budget",
         /// Whether a model without a price may be called under a budget for cost.
         Price = "price",
-        /// Whether a schedule makes up for firings that may have taken place before a restore.
+        /// Whether a schedule makes up for firings that were refused, or may have taken place before a restore.
         Firing = "firing",
     }
 }

@@ -359,6 +359,8 @@ impl Pair {
         self.model.forget(now, &shown.iter().map(|shown| shown.0.clone()).collect::<Vec<_>>());
         assert_eq!(shown, self.model.shown(), "the state of all schedules");
         for name in NAMES {
+            let why = self.world.asked("schedule.why", json!({"schedule": name})).to_string();
+            assert_eq!(why.contains("a person has been asked"), self.model.is_asked(name), "{why}");
             let count =
                 self.world.query("kv.get", json!({"key": name})).map_or(0, |got| number(&got["value"]));
             assert_eq!(

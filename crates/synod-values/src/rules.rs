@@ -325,12 +325,12 @@ impl Rules {
         self.0 >= 29
     }
 
-    /// A request can name the task that its pushes come from.
+    /// A request can name the task that its pushes come from, and the labels in a fired schedule replace those of that task.
     pub fn requests_have_parents(self) -> bool {
         self.0 >= 30
     }
 
-    /// After a restore, a person decides whether the overdue firings of a schedule are made up for.
+    /// A person decides whether a schedule makes up for firings that were refused, or that are overdue after a restore.
     pub fn doubts_firings(self) -> bool {
         self.0 >= 30
     }

@@ -200,9 +200,7 @@ impl Fold {
             };
         }
         self.resolve(envelope)?;
-        self.causes.named = envelope.parent.filter(|task| {
-            self.settings().rules().requests_have_parents() && self.machines.queue.binds(*task)
-        });
+        self.causes.named = envelope.parent.filter(|_| self.settings().rules().requests_have_parents());
         self.memo.trace = envelope.trace.map(Into::into);
         self.memo.carried = [envelope.tracestate.map(Into::into), envelope.baggage.map(Into::into)];
         if envelope.signed.is_some()
@@ -260,12 +258,12 @@ impl Fold {
             Command::Fleet(Fleet::Settle(settle)) => return self.settle_call(settle),
             Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
             // The tasks of the run come from the task of the agent that fires it.
-            Command::Schedule(schedule::Command::Fire(_)) if self.settings().rules().checks_causes() => {
-                let mut held = self.machines.queue.held_by(self.memo.caller.agent);
-                held.retain(|task| self.causes.named.is_none_or(|named| named == *task));
-                if let (None, [task]) = (self.causes.usual, &held[..]) {
-                    self.causes.usual = Some(self.machines.queue.origin_from(*task));
-                }
+            Command::Schedule(schedule::Command::Fire(_))
+                if self.settings().rules().checks_causes() && self.causes.usual.is_none() =>
+            {
+                let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
+                let sender = self.machines.queue.sender(&Context { causes: Some(&self.causes), ..cx })?;
+                self.causes.usual = sender.map(|task| self.machines.queue.origin_from(task));
             }
             _ => {}
         }

@@ -14,7 +14,7 @@
 //! A schedule is a name, a rule for the times of its runs, and commands.
 //! The time of the next run is state: its timer is set in the entry of the previous run. After a crash a run is therefore either in the log with all its effects, or still due.
 //! The commands are a [deferred transaction](crate::deferred): kept with the payloads they came with, and carried out by the fold with the rights that their author has at that time.
-//! A refusal undoes the commands but not the run; `show` and `why` report it.
+//! A refusal undoes the commands but not the run; `show` and `why` report it, and a person is asked unless it was the outcome of a condition.
 //!
 //! Time can jump: no node was running, the wall clock was accepted, or a wake-up budget was used up.
 //! Then several runs are due at once, or one is late, and `missed` decides what happens (see `run`).
@@ -46,7 +46,7 @@ use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{Code, Refusal};
 use crate::settings::Settings;
-use crate::tables::{Bodies, Body, Cell, Map, Table, Timers};
+use crate::tables::{Bodies, Body, Cell, Map, Ordered, Table, Timers};
 use crate::told::Told;
 use crate::{machine, tables};
 use rows::{Doubt, Plan, Run, Timing};
@@ -76,8 +76,10 @@ tables! {
         /// Who paused a schedule.
         halts: Table<Halt>,
     } later {
-        /// Runs that were due after a restore.
+        /// Runs that were due after a restore, or were refused.
         doubts: Table<Doubt>,
+        /// (schedule, doubt).
+        doubted: Ordered<(Serial, Serial)>,
         /// The doubts whose runs a person has allowed.
         allowed: Timers,
     }
@@ -133,7 +135,7 @@ impl Hooks for Schedules {
         match reaction {
             Reaction::SpacePaused(paused) => self.tables.still.set((*paused).into()),
             Reaction::RequestsLost { until } if settings.rules().doubts_firings() => {
-                self.doubt(*until, moment.time, settings, out)
+                self.doubt_due(*until, moment.time, settings, out)
             }
             Reaction::Decided { matter: Matter::Firing, subject, yes, .. } => {
                 self.decide(subject, *yes, moment.time, out)
@@ -165,10 +167,13 @@ impl Hooks for Schedules {
         key: Serial,
         came: Result<(), &Refusal>,
         moment: Timestamp,
-        _: &Settings,
+        settings: &Settings,
         out: &mut Out,
     ) {
-        self.note_outcome(key, came.err().map(|refusal| refusal.code), moment, out);
+        let tick = self.note_outcome(key, came.err().map(|refusal| refusal.code), moment, out);
+        if let (Some(tick), Err(refusal), true) = (tick, came, settings.rules().doubts_firings()) {
+            self.doubt_refused((key, tick), refusal, (moment.time, settings), out);
+        }
     }
 
     fn carries<'c, 'a>(command: &'c Self::Command<'a>) -> Vec<&'c Commands<'a>> {
@@ -206,6 +211,9 @@ impl Hooks for Schedules {
         assert!(tables.halts.iter().all(|(key, _)| is_paused(key)), "only paused schedules have a halt");
         let is_sound = |doubt: &Doubt| tables.plans.has(doubt.schedule) && !doubt.ticks.is_empty();
         assert!(tables.doubts.iter().all(|(_, doubt)| is_sound(doubt)), "a doubt has a schedule and runs");
+        let is_listed = |(key, doubt): (Serial, &Doubt)| self.doubts_of(doubt.schedule).any(|it| it == key);
+        assert!(tables.doubts.iter().all(is_listed), "a doubt is found by its schedule");
+        assert_eq!(tables.doubted.iter().count(), tables.doubts.len(), "only doubts are listed");
         let mut allowed = tables.allowed.before(Millis(u64::MAX));
         assert!(allowed.all(|(_, key)| tables.doubts.has(key)), "only doubts are allowed");
         assert_eq!(tables.timers.len(), timers, "only schedules have timers");

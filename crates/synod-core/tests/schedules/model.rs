@@ -48,6 +48,8 @@ struct Row {
     /// When its times were set.
     ticks: BTreeSet<u64>,
     over_at: u64,
+    /// Whether a person was asked about a refused run. No life answers.
+    is_asked: bool,
 }
 
 /// All schedules.
@@ -138,6 +140,10 @@ fn scan(fields: &Fields, at: u64) -> u64 {
 }
 
 impl Row {
+    fn is_expired(&self, now: u64) -> bool {
+        self.state == State::Over && !self.is_asked && self.over_at + KEEP_MS <= now
+    }
+
     /// The first run after `at`.
     fn after(&self, at: u64) -> Option<u64> {
         let at = at.max(self.plan.start.saturating_sub(1));
@@ -210,6 +216,7 @@ impl Model {
             refused: 0,
             ticks: BTreeSet::new(),
             over_at: 0,
+            is_asked: false,
         };
         let Some(next) = fresh.after(now) else { return false };
         let row = match before {
@@ -217,6 +224,7 @@ impl Model {
                 state: if row.state == State::Paused { State::Paused } else { State::Running },
                 fired: row.fired,
                 refused: row.refused,
+                is_asked: row.is_asked,
                 ..fresh
             },
             None => fresh,
@@ -295,6 +303,7 @@ impl Model {
                 assert_eq!(refused["code"], code);
                 if let Some(row) = self.rows.get_mut(name) {
                     row.refused += 1;
+                    row.is_asked |= code != "conflict" && (tick == 0 || row.plan.missed != "skip");
                 }
             } else {
                 *self.counts.entry(name).or_default() += 1;
@@ -315,23 +324,24 @@ impl Model {
 
     /// Deletes schedules that are over exactly when their retention time ends.
     pub fn forget(&mut self, now: u64, known: &[String]) {
-        let due = |row: &Row| row.state == State::Over && row.over_at + KEEP_MS <= now;
+        let due = |row: &Row| row.is_expired(now);
         self.rows.retain(|name, row| !due(row) || known.iter().any(|known| known == name));
     }
 
     /// Whether a schedule that is over must be deleted.
     pub fn forgets(&self, now: u64) -> bool {
-        self.rows.values().any(|row| row.state == State::Over && row.over_at + KEEP_MS <= now)
+        self.rows.values().any(|row| row.is_expired(now))
     }
 
     pub fn nothing_is_due(&self, now: u64) {
         for (name, row) in &self.rows {
             assert!(row.next.is_none_or(|next| next > now), "`{name}` has a run that was not carried out");
-            assert!(
-                row.state != State::Over || row.over_at + KEEP_MS > now,
-                "`{name}` should have been deleted"
-            );
+            assert!(!row.is_expired(now), "`{name}` should have been deleted");
         }
+    }
+
+    pub fn is_asked(&self, name: &str) -> bool {
+        self.rows.get(name).is_some_and(|row| row.is_asked)
     }
 
     pub fn shown(&self) -> Vec<(String, String, Option<u64>, u64, u64)> {

@@ -59,7 +59,12 @@ impl Queues {
         parent: Serial,
     ) -> Result<(), Refusal> {
         let is_ending = cx.causes.is_some_and(|it| it.ended.iter().any(|origin| origin.parent == parent));
-        if is_ending || !self.tables.leases.has(parent) || !cx.settings.rules().asks_before_retries() {
+        let is_fired = cx.deferred && cx.settings.rules().requests_have_parents();
+        if is_ending
+            || is_fired
+            || !self.tables.leases.has(parent)
+            || !cx.settings.rules().asks_before_retries()
+        {
             return Ok(());
         }
         match self.labels(parent).iter().find(|label| is_replaced(label, own)) {

@@ -20,7 +20,7 @@ use crate::refusal;
 const MINUTE: u64 = 60_000;
 
 impl Queues {
-    /// Where a new task comes from: `parent`, or else the only task that the caller holds.
+    /// Where a new task comes from: `parent`, or else the task whose program sends it.
     pub(super) fn origin(&self, cx: &Context<'_>, parent: Option<Serial>) -> Result<Option<Origin>, Refusal> {
         if !cx.settings.rules().limits_fleets() {
             return Ok(None);
@@ -41,8 +41,8 @@ impl Queues {
                     "you do not hold task {task}; name the task that this one comes from as `parent`, or leave it out"
                 )));
             }
-            (None, [task]) if !cx.deferred => Some(*task),
-            _ => None,
+            (None, _) if cx.deferred => None,
+            (None, _) => self.sender(cx)?,
         };
         let Some(parent) = parent else { return Ok(None) };
         let row = self.tables.tasks.get(parent);
@@ -56,12 +56,28 @@ impl Queues {
         Ok(Some(origin))
     }
 
-    /// Whether a task is unfinished, and has labels, an account or budgets that must cover what it pushes.
+    /// The task whose program sends a request: the one that the request names, or else the only one that its agent holds.
     ///
-    /// Only such a task is taken as the parent of a request: with any other, a long chain of tasks would meet `generations_max`, which programs of release 0.3 do not expect.
-    pub(crate) fn binds(&self, task: Serial) -> bool {
-        self.is_unfinished(task)
-            && (self.is_limited(task) || self.account_of(task).is_some() || !self.labels(task).is_empty())
+    /// A named task may just have been cancelled or taken back, because its program does not know that yet.
+    /// Where neither task has anything to pass on, the name is ignored: programs of release 0.3 do not expect their chains of tasks to meet `generations_max`.
+    pub(crate) fn sender(&self, cx: &Context<'_>) -> Result<Option<Serial>, Refusal> {
+        let held = self.held_by(cx.caller.agent);
+        let only = held.first().copied().filter(|_| held.len() == 1);
+        let binds = |task: &Serial| {
+            let state = self.state_of(*task);
+            let is_limited = state.is_some_and(|state| state != State::Done) && self.is_limited(*task);
+            is_limited || self.account_of(*task).is_some() || !self.labels(*task).is_empty()
+        };
+        let named = cx.causes.and_then(|causes| causes.named);
+        let named = named.filter(|task| cx.reaches("queue", self.queue_of(*task)));
+        let Some(named) = named.filter(|named| binds(named) || only.as_ref().is_some_and(binds)) else {
+            return Ok(only);
+        };
+        let is_ending = cx.causes.is_some_and(|it| it.ended.iter().any(|origin| origin.parent == named));
+        if cx.rank == Rank::Agent && !held.is_empty() && !held.contains(&named) && !is_ending {
+            return Err(refusal::stale(format!("task {named} is not leased to you; stop working on it")));
+        }
+        Ok(Some(named).filter(binds))
     }
 
     /// The origin of the tasks that this one leads to.

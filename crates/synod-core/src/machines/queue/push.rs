@@ -113,9 +113,9 @@ impl Queues {
             return Ok(Pushed { task: existing, state, existing: true, order: None });
         }
         self.check_room(cx, task.body.as_ref())?;
-        let parent = task.parent.or_else(|| cx.causes.filter(|causes| causes.usual.is_none())?.named);
-        let origin = self.origin(cx, parent)?;
-        if let Some(origin) = origin.filter(|_| parent.is_none()) {
+        let origin = self.origin(cx, task.parent)?;
+        let named = cx.causes.and_then(|causes| causes.named);
+        if let Some(origin) = origin.filter(|origin| task.parent.is_none() && named != Some(origin.parent)) {
             self.check_assumed_parent(cx, &task.labels, origin.parent)?;
         }
         let pusher = self.count_push(cx)?;

@@ -1,32 +1,75 @@
-//! Runs that are due after a restore.
+//! Runs that a person decides about: those that are due after a restore, and those that were refused.
 //!
-//! The lost node may have carried them out. A second run would push a task with another number, and so pay under another idempotency key.
-//! Skipping them is no better: the node may have failed before they were due. Only the outside world shows which is the case.
+//! After a restore, the lost node may have carried out a run. A second one would push a task with another number, and so pay under another idempotency key.
+//! Skipping it is no better: the node may have failed before it was due. Only the outside world shows which is the case.
+//! A refused run has no caller who would see the error.
 //!
 //! ```text
-//!   requests were lost ─▶ due runs are set aside ─▶ question ─▶ yes: they are made up for, as `missed` says
-//!                         later runs stay as planned         └─▶ no: they are skipped
+//!   requests were lost, or ─▶ the runs are set aside ─▶ question ─▶ yes: they are made up for, as `missed` says
+//!   a run was refused         later ones stay as planned         └─▶ no: they are dropped
 //! ```
 
 use super::*;
 use crate::machines::Question;
 
+/// The most open questions about one schedule that runs by hand can cause.
+const ASKED_MAX: usize = 100;
+
 impl Doubt {
-    fn count(&self) -> u64 {
-        self.missed + self.ticks.len() as u64
+    fn of(schedule: Serial, first: Millis, ticks: Vec<Millis>) -> Doubt {
+        Doubt { schedule, first, ticks, missed: 0, refused: None, is_by_hand: false, is_outdated: false }
     }
 
     pub(super) fn describe(&self, plan: &Plan) -> String {
         let [first, last] = [self.first, *self.ticks.last().unwrap_or(&self.first)];
         let [from, to] = [first, last].map(|at| plan.timing.local(at));
-        let when = if first == last { format!("at {from}") } else { format!("from {from} to {to}") };
-        format!("was due {when}, and may have fired in the data that was lost")
+        let lost = "and may have fired in the data that was lost";
+        let how = if self.is_by_hand { "was fired outside of its times and " } else { "" };
+        match self.refused {
+            Some(Code::Held) => format!("{how}was stopped by a pause or a budget at {from}"),
+            Some(code) => format!("{how}was refused as {code} at {from}"),
+            None if first == last => format!("was due at {from}, {lost}"),
+            None => format!("was due from {from} to {to}, {lost}"),
+        }
+    }
+
+    fn question(&self, plan: &Plan) -> String {
+        let (name, what) = (&plan.name, self.describe(plan));
+        let then = match (self.refused, self.ticks.len()) {
+            _ if self.is_by_hand => format!("fire once as `{}`", plan.deferred.agent),
+            (Some(_), _) => "make up for the refused firings".to_owned(),
+            (None, 1) => "fire once".to_owned(),
+            (None, count) => format!("fire {count} times"),
+        };
+        match self.is_outdated {
+            true => format!(
+                "schedule `{name}` {what}; it was set again with other times; shall it {then} now, with its new commands?"
+            ),
+            false => format!("schedule `{name}` {what}; shall it {then} now?"),
+        }
+    }
+}
+
+/// Whether a refusal is the outcome of a condition among the commands, such as `kv.check` or a lock.
+fn is_condition(refusal: &Refusal) -> bool {
+    match refusal.code {
+        Code::Conflict | Code::Stale => true,
+        Code::Held => refusal.holder.is_some(),
+        _ => false,
     }
 }
 
 impl Schedules {
     /// Sets aside all runs that are due by `until`, and asks about them.
-    pub(super) fn doubt(&mut self, until: Millis, now: Millis, settings: &Settings, out: &mut Out) {
+    pub(super) fn doubt_due(&mut self, until: Millis, now: Millis, settings: &Settings, out: &mut Out) {
+        // The lost node may also have made up for runs that the backup has set aside.
+        let is_sure = |(key, doubt): &(Serial, &Doubt)| {
+            doubt.refused.is_some() || self.tables.allowed.get(*key).is_some()
+        };
+        let sure: Vec<Serial> = self.tables.doubts.iter().filter(is_sure).map(|(key, _)| key).collect();
+        for doubt in self.withdraw(&sure, out) {
+            self.ask(Doubt { refused: None, ..doubt }, out);
+        }
         let mut timers: Vec<(Millis, Serial)> = self.tables.timers.before(until.plus(1)).collect();
         timers.sort_unstable();
         for (first, key) in timers {
@@ -37,24 +80,15 @@ impl Schedules {
             let due = times.due(first, until, most);
             let (Some(&oldest), Some(&newest)) = (due.newest.first(), due.newest.last()) else { continue };
             let is_late = until.since(newest) > plan.late_ms.unwrap_or(settings.schedule_late_ms);
-            let (skipped, doubt) = match plan.missed {
+            let (skipped, kept) = match plan.missed {
                 Missed::Skip if is_late => (due.missed + 1, None),
                 Missed::Skip | Missed::All => (due.missed, Some((oldest, 0))),
                 Missed::Once => (0, Some((first, due.missed))),
             };
-            if let Some((first, missed)) = doubt {
-                let (doubt, number) =
-                    (Doubt { schedule: key, first, ticks: due.newest, missed }, out.serial());
-                let often = match doubt.ticks.len() {
-                    1 => "once".to_owned(),
-                    count => format!("{count} times"),
-                };
-                let what = doubt.describe(plan);
-                let text = format!("schedule `{}` {what}; shall it fire {often} now?", plan.name);
-                out.questions.push(Question::of(Matter::Firing, number.to_string(), text));
-                self.tables.doubts.put(number, doubt);
-            }
             let next = times.after(newest);
+            if let Some((first, missed)) = kept {
+                self.ask(Doubt { missed, ..Doubt::of(key, first, due.newest) }, out);
+            }
             self.leave_out(key, skipped, first, out);
             match next {
                 Some(next) => self.tables.timers.set(key, next),
@@ -63,15 +97,55 @@ impl Schedules {
         }
     }
 
+    /// Sets aside a run that was refused; `tick` is 0 if it was started by hand. One question covers all planned runs that are refused until its answer.
+    pub(super) fn doubt_refused(
+        &mut self,
+        (schedule, tick): (Serial, Millis),
+        refusal: &Refusal,
+        (now, settings): (Millis, &Settings),
+        out: &mut Out,
+    ) {
+        let Some(plan) = self.tables.plans.get(schedule).filter(|_| !is_condition(refusal)) else { return };
+        let (missed, refused) = (plan.missed, Some(refusal.code));
+        // An agent must not add runs to a question that a person may have read.
+        if tick.0 == 0 {
+            if self.doubts_of(schedule).nth(ASKED_MAX - 1).is_none() {
+                self.ask(Doubt { refused, is_by_hand: true, ..Doubt::of(schedule, now, vec![now]) }, out);
+            }
+            return;
+        }
+        let most = match missed {
+            Missed::Skip => return,
+            Missed::Once => 1,
+            Missed::All => settings.schedule_missed_max.max(1),
+        };
+        let open =
+            self.asked_about(schedule).find(|(_, it)| it.refused.is_some() && !it.is_by_hand).map(|it| it.0);
+        let Some(doubt) = open.and_then(|key| self.tables.doubts.edit(key)) else {
+            return self.ask(Doubt { refused, ..Doubt::of(schedule, tick, vec![tick]) }, out);
+        };
+        doubt.ticks.push(tick);
+        if doubt.ticks.len() as u64 > most {
+            doubt.ticks.remove(0);
+            doubt.missed = doubt.missed.saturating_add((missed == Missed::Once).into());
+        }
+    }
+
+    fn ask(&mut self, doubt: Doubt, out: &mut Out) {
+        let Some(plan) = self.tables.plans.get(doubt.schedule) else { return };
+        let key = out.serial();
+        out.questions.push(Question::of(Matter::Firing, key.to_string(), doubt.question(plan)));
+        self.tables.doubted.put((doubt.schedule, key));
+        self.tables.doubts.put(key, doubt);
+    }
+
     /// Follows the answer to such a question.
     pub(super) fn decide(&mut self, subject: &str, yes: bool, now: Millis, out: &mut Out) {
         let key = Serial(subject.parse().unwrap_or(0));
-        let Some(doubt) = self.tables.doubts.get(key) else { return };
-        if yes {
+        if yes && self.tables.doubts.has(key) {
             self.tables.allowed.set(key, now);
-        } else {
-            self.leave_out(doubt.schedule, doubt.count(), doubt.first, out);
-            self.tables.doubts.del(key);
+        } else if let Some(doubt) = self.take_doubt(key).filter(|doubt| doubt.refused.is_none()) {
+            self.leave_out(doubt.schedule, doubt.missed + doubt.ticks.len() as u64, doubt.first, out);
         }
     }
 
@@ -82,25 +156,49 @@ impl Schedules {
             && let Some(doubt) = self.tables.doubts.edit(key)
         {
             *budget -= 1;
-            let (schedule, tick, missed) = (doubt.schedule, doubt.ticks.remove(0), doubt.missed);
+            let (schedule, tick) = (doubt.schedule, doubt.ticks.remove(0));
+            let missed = std::mem::take(&mut doubt.missed);
             if doubt.ticks.is_empty() {
-                self.tables.doubts.del(key);
-                self.tables.allowed.del(key);
+                self.take_doubt(key);
             }
             self.fire_tick(schedule, tick, missed, moment, budget, out);
         }
     }
 
-    pub(super) fn doubts_of(&self, schedule: Serial) -> impl Iterator<Item = (Serial, &Doubt)> {
-        self.tables.doubts.iter().filter(move |(_, doubt)| doubt.schedule == schedule)
+    pub(super) fn doubts_of(&self, schedule: Serial) -> impl Iterator<Item = Serial> {
+        self.tables.doubted.under(schedule).map(|(_, key)| key)
     }
 
-    /// Withdraws the questions about a schedule that is deleted.
-    pub(super) fn forget_doubts(&mut self, schedule: Serial, out: &mut Out) {
-        for key in self.doubts_of(schedule).map(|(key, _)| key).collect::<Vec<_>>() {
-            self.tables.doubts.del(key);
-            self.tables.allowed.del(key);
+    /// The doubts of a schedule that have no answer yet.
+    pub(super) fn asked_about(&self, schedule: Serial) -> impl Iterator<Item = (Serial, &Doubt)> {
+        let open = self.doubts_of(schedule).filter(|key| self.tables.allowed.get(*key).is_none());
+        open.filter_map(|key| Some((key, self.tables.doubts.get(key)?)))
+    }
+
+    /// Asks again after a schedule has got other times: its commands may now be meant for another occasion.
+    pub(super) fn ask_again(&mut self, schedule: Serial, out: &mut Out) {
+        for doubt in self.withdraw_doubts(schedule, out) {
+            self.ask(Doubt { is_outdated: true, ..doubt }, out);
+        }
+    }
+
+    /// Removes the doubts of a schedule with their questions.
+    pub(super) fn withdraw_doubts(&mut self, schedule: Serial, out: &mut Out) -> Vec<Doubt> {
+        self.withdraw(&self.doubts_of(schedule).collect::<Vec<_>>(), out)
+    }
+
+    fn withdraw(&mut self, keys: &[Serial], out: &mut Out) -> Vec<Doubt> {
+        for key in keys {
             out.react(Reaction::Moot { matter: Matter::Firing, subject: key.to_string().into() });
         }
+        keys.iter().filter_map(|key| self.take_doubt(*key)).collect()
+    }
+
+    fn take_doubt(&mut self, key: Serial) -> Option<Doubt> {
+        let doubt = self.tables.doubts.get(key).cloned()?;
+        self.tables.doubts.del(key);
+        self.tables.doubted.del((doubt.schedule, key));
+        self.tables.allowed.del(key);
+        Some(doubt)
     }
 }

@@ -77,7 +77,7 @@ impl Schedules {
         let key = self.find(delete.schedule).ok_or_else(|| unknown(delete.schedule))?;
         Halt::end(&mut self.tables.halts, key, cx, &format!("the schedule `{}`", delete.schedule))?;
         let fired = self.tables.runs.get(key).map_or(0, |run| run.fired);
-        self.forget_doubts(key, out);
+        self.withdraw_doubts(key, out);
         self.forget(key);
         out.event(&ScheduleDeleted { schedule: delete.schedule, agent: &cx.caller.name });
         out.reply(&Deleted { fired })

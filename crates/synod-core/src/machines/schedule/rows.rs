@@ -4,6 +4,7 @@ use super::vocabulary::{Last, Missed, State};
 use crate::deferred::Deferred;
 use crate::ids::{Millis, Serial};
 use crate::record;
+use crate::refusal::Code;
 
 record! {
     /// The times of a schedule: one of `cron`, `every_ms` and `at`.
@@ -55,7 +56,7 @@ record! {
         /// Outcome of the latest run.
         last: Option<Last>,
     }
-    /// Runs that were due after a restore, and that the lost node may have carried out.
+    /// Runs that a person decides about.
     pub(crate) struct Doubt {
         /// Their schedule.
         schedule: Serial,
@@ -65,6 +66,12 @@ record! {
         ticks: Vec<Millis>,
         /// Number of earlier ones, which the first of those makes up for.
         missed: u64,
+        /// How the first was refused; `None` if they were due after a restore.
+        refused: Option<Code>,
+        /// Whether it is one run that was started by hand.
+        is_by_hand: bool,
+        /// Whether the schedule has got other times since.
+        is_outdated: bool,
     }
 }
 

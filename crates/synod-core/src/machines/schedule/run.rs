@@ -118,18 +118,15 @@ impl Schedules {
         }
     }
 
-    /// Records the outcome of a run.
+    /// Records the outcome of a run, and returns its planned time.
     pub(super) fn note_outcome(
         &mut self,
         key: Serial,
         refused: Option<Code>,
         moment: Timestamp,
         out: &mut Out,
-    ) {
-        let Some(run) = self.tables.runs.edit(key) else { return };
-        if run.under_way.is_empty() {
-            return;
-        }
+    ) -> Option<Millis> {
+        let run = self.tables.runs.edit(key).filter(|run| !run.under_way.is_empty())?;
         let tick = run.under_way.remove(0);
         let last = Last {
             tick: Some(tick).filter(|tick| tick.0 > 0),
@@ -138,11 +135,12 @@ impl Schedules {
             refused,
         };
         run.last = Some(last);
-        let Some(code) = refused else { return };
+        let Some(code) = refused else { return Some(tick) };
         run.refused = run.refused.saturating_add(1);
         if let Some(plan) = self.tables.plans.get(key) {
             out.event(&FiringRefused { schedule: &plan.name, tick, code });
         }
+        Some(tick)
     }
 
     /// Ends a schedule that has no more runs.

@@ -51,6 +51,7 @@ impl Schedules {
         self.tables.plans.put(key, plan);
         if let Some(next) = next {
             self.begin(key, next);
+            self.ask_again(key, out);
         }
         let (state, next) = self.state_of(key);
         out.event(&ScheduleSet { schedule: name, agent: &cx.caller.name, next: next.unwrap_or_default() });

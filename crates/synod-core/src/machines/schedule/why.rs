@@ -25,8 +25,7 @@ impl Schedules {
             plan.timing.local(plan.since),
             plan.deferred.principal,
         ));
-        let asked = self.doubts_of(key).filter(|(key, _)| self.tables.allowed.get(*key).is_none());
-        because.extend(asked.map(|(_, doubt)| {
+        because.extend(self.asked_about(key).map(|(_, doubt)| {
             format!("it {}; a person has been asked, see `synod inbox`", doubt.describe(plan))
         }));
         because.push(describe_counts(run));

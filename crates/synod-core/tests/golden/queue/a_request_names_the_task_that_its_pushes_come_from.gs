@@ -54,28 +54,62 @@
 {"replies":[{"state":"done","tasks":[]},{"task":15,"state":"ready","existing":false}]}
 {"tasks":[{"task":3,"queue":"q","state":"done","priority":100,"attempts":1,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"options":[],"history":[],"done_by":"heron","labels":["tenant=2"]},{"task":14,"queue":"other","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":3,"labels":["tenant=2"]},{"task":15,"queue":"other","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":3,"labels":["tenant=2"]}]}
 
-# A task without labels and budgets, or an ended one, has nothing to pass on.
+# A task without labels and budgets has nothing to pass on.
 > heron parent=$t3 queue.push {"queue":"free"}
-> ask queue.show {"task":$t}
-> heron parent=$t2 queue.push {"queue":"free"}
 > ask queue.show {"task":$t}
 ---
   queue.pushed {"queue":"free","task":16,"state":"ready"}
 {"task":16,"state":"ready","existing":false}
 {"task":16,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
-  queue.pushed {"queue":"free","task":17,"state":"ready"}
-{"task":17,"state":"ready","existing":false}
-{"task":17,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
 
-# An agent cannot swap the run of the task that it holds for another.
-> owner space.grant {"principal":"build","role":"agent"}
-> build/wren queue.claim {"queue":"free"}
-> build/wren parent=$t1 queue.push {"queue":"free"}
+# The program of a cancelled task may still push. That does not join the only task that its agent now holds.
+> owl queue.cancel {"tasks":[$t3]}
+> heron parent=$t3 queue.push {"queue":"late"}
+> ask queue.show {"task":$t}
+> heron parent=$t2 queue.push {"queue":"late"}
+> ask queue.show {"task":$t}
 ---
-  agent.met {"agent":"owner","id":18}
+  queue.cancelled {"task":4}
+{"tasks":[4],"ended":[],"left":[],"compensating":[]}
+  queue.pushed {"queue":"late","task":17,"state":"ready"}
+{"task":17,"state":"ready","existing":false}
+{"task":17,"queue":"late","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}
+  queue.pushed {"queue":"late","task":18,"state":"ready"}
+{"task":18,"state":"ready","existing":false}
+{"task":18,"queue":"late","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"parent":3,"labels":["tenant=2"]}
+
+# A task outside of the rights is ignored.
+> owner space.grant {"principal":"build","role":"agent","prefixes":["free"]}
+> build/free-1 parent=$t1 queue.push {"queue":"free"}
+> build/free-1 schedule.set {"schedule":"free-s","every_ms":60000,"commands":[{"queue.push":{"queue":"free"}}]}
+> build/free-1 parent=$t1 schedule.fire {"schedule":"free-s"}
+> ask queue.list {"queue":"free"}
+---
+  agent.met {"agent":"owner","id":19}
   space.granted {"principal":"build","role":"agent"}
 {}
-  agent.met {"agent":"wren","id":19}
-  queue.claimed {"task":16,"fence":20,"agent":"wren","attempt":1}
-{"tasks":[{"task":16,"fence":20,"attempt":1,"until":31000,"priority":100}]}
-denied: you do not hold task 2; name the task that this one comes from as `parent`, or leave it out
+  agent.met {"agent":"free-1","id":20}
+  queue.pushed {"queue":"free","task":21,"state":"ready"}
+{"task":21,"state":"ready","existing":false}
+  schedule.set {"schedule":"free-s","agent":"free-1","next":61000}
+{"state":"running","next":61000,"next_local":"Thu 1970-01-01 00:01:01 +00:00","replaced":false}
+  schedule.called {"schedule":"free-s","agent":"free-1"}
+{"next":61000}
+  queue.pushed {"queue":"free","task":23,"state":"ready"}
+{"tasks":[{"task":16,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]},{"task":21,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]},{"task":23,"queue":"free","state":"ready","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":0,"stuck":false,"after":[],"options":[],"history":[],"labels":[]}]}
+
+# An agent without the rights of an admin cannot leave the run of the task that it holds.
+> owner space.grant {"principal":"shop","role":"agent"}
+> shop/wren queue.claim {"queue":"other"}
+> shop/wren parent=$t1 queue.push {"queue":"free"}
+> shop/wren parent=999 queue.push {"queue":"free"}
+> shop/wren parent=$t3 schedule.fire {"schedule":"s"}
+---
+  space.granted {"principal":"shop","role":"agent"}
+{}
+  agent.met {"agent":"wren","id":24}
+  queue.claimed {"task":14,"fence":25,"agent":"wren","attempt":1}
+{"tasks":[{"task":14,"fence":25,"attempt":1,"until":31000,"priority":100}]}
+stale: task 2 is not leased to you; stop working on it
+stale: task 999 is not leased to you; stop working on it
+stale: task 4 is not leased to you; stop working on it

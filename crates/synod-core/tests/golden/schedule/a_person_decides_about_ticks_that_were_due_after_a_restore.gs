@@ -84,3 +84,24 @@ denied: task 100000012 is a question for people, and only a person or an admin m
   queue.pushed {"queue":"fleet","task":200000016,"state":"parked"}
   queue.parked {"task":200000016,"question":"schedule `pay` was due from Thu 1970-01-01 00:04:01 +00:00 to Fri 1970-02-27 20:53:01 +00:00, and may have fired in the data that was lost; shall it fire once now?"}
 {"schedule":"pay","state":"running","every_ms":60000,"anchor":1000,"zone":"UTC","missed":"once","late_ms":60000,"agent":"heron","principal":"owner","since":1000,"commands":["{\"kv.increment\":{\"key\":\"paid\"}}"],"next":[{"at":5000041000,"local":"Fri 1970-02-27 20:54:01 +00:00"}],"fired":2,"refused":0,"left_out":0,"last":{"tick":121000,"at":221000,"index":16}}
+
+# A yes that the backup has not followed yet may have been followed by the lost node.
+> owner fleet.pause {}
+> owner queue.answer {"task":200000016,"answer":"fire now","choice":1}
+> restart
+> node space.repair {"what":"restored a backup","lost":true}
+> owner fleet.resume {}
+> pulse
+---
+  fleet.paused {"of":"space","name":"","by":"owner"}
+{"paused":true}
+  queue.answered {"task":200000016}
+  queue.finished {"task":200000016}
+{"state":"done"}
+  space.epoch_opened {"epoch":4,"kept":0,"voided":0}
+  space.repaired {"what":"restored a backup"}
+{}
+  queue.pushed {"queue":"fleet","task":300000018,"state":"parked"}
+  queue.parked {"task":300000018,"question":"schedule `pay` was due from Thu 1970-01-01 00:04:01 +00:00 to Fri 1970-02-27 20:53:01 +00:00, and may have fired in the data that was lost; shall it fire once now?"}
+  fleet.resumed {"of":"space","name":""}
+{"paused":false}

@@ -24,6 +24,8 @@
   schedule.called {"schedule":"pay","agent":"wren"}
 {"next":2678400000}
   schedule.refused {"schedule":"pay","tick":0,"code":"invalid"}
+  queue.pushed {"queue":"fleet","task":8,"state":"parked"}
+  queue.parked {"task":8,"question":"schedule `pay` was fired outside of its times and was refused as invalid at Thu 1970-01-01 00:00:01 +00:00; shall it fire once as `heron` now?"}
   schedule.called {"schedule":"pay","agent":"heron"}
 {"next":2678400000}
   ledger.transferred {"ledger":"c","from":"heron","to":"wren","amount":30}
@@ -35,10 +37,10 @@
 {}
   schedule.called {"schedule":"release","agent":"wren"}
 {"next":31536000000}
-  queue.parked {"task":9,"question":"`wren` pushed this task to `deploy`; may it be carried out?"}
-  queue.pushed {"queue":"deploy","task":9,"state":"parked"}
-  agent.met {"agent":"helper","id":10}
+  queue.parked {"task":11,"question":"`wren` pushed this task to `deploy`; may it be carried out?"}
+  queue.pushed {"queue":"deploy","task":11,"state":"parked"}
+  agent.met {"agent":"helper","id":12}
   schedule.called {"schedule":"release","agent":"helper"}
 {"next":31536000000}
-  queue.parked {"task":11,"question":"`helper` pushed this task to `deploy`; may it be carried out?"}
-  queue.pushed {"queue":"deploy","task":11,"state":"parked"}
+  queue.parked {"task":13,"question":"`helper` pushed this task to `deploy`; may it be carried out?"}
+  queue.pushed {"queue":"deploy","task":13,"state":"parked"}

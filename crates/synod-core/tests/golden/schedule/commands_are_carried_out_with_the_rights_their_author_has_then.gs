@@ -16,6 +16,8 @@ denied: command 1 (kv.increment): `blue` has no access to `red`: its rights are 
 {}
   schedule.fired {"schedule":"blue-s","tick":2000,"at":2000,"missed":0}
   schedule.refused {"schedule":"blue-s","tick":2000,"code":"denied"}
+  queue.pushed {"queue":"fleet","task":5,"state":"parked"}
+  queue.parked {"task":5,"question":"schedule `blue-s` was refused as denied at Thu 1970-01-01 00:00:02 +00:00; shall it make up for the refused firings now?"}
 
 > owner space.revoke {"principal":"blue"}
 > time +1000
@@ -26,15 +28,15 @@ denied: command 1 (kv.increment): `blue` has no access to `red`: its rights are 
 {}
   schedule.fired {"schedule":"blue-s","tick":3000,"at":3000,"missed":0}
   schedule.refused {"schedule":"blue-s","tick":3000,"code":"unauthenticated"}
-{"state":"running","because":["`blue-s` runs every 1 s; next run at Thu 1970-01-01 00:00:04 +00:00, in 1.0 s","it carries out `kv.increment` as `blue-1`, which set it at Thu 1970-01-01 00:00:01 +00:00, with the rights of `blue`","runs: 2, refused: 2, skipped: 0","the run of Thu 1970-01-01 00:00:03 +00:00 was refused as unauthenticated at 00:00:03 UTC under index 9: `blue-1` may not send it, or only with a person's yes; set the schedule again as an agent or a person that may","missed runs are made up by a single run"],"next":4000}
+{"state":"running","because":["`blue-s` runs every 1 s; next run at Thu 1970-01-01 00:00:04 +00:00, in 1.0 s","it carries out `kv.increment` as `blue-1`, which set it at Thu 1970-01-01 00:00:01 +00:00, with the rights of `blue`","it was refused as denied at Thu 1970-01-01 00:00:02 +00:00; a person has been asked, see `synod inbox`","runs: 2, refused: 2, skipped: 0","the run of Thu 1970-01-01 00:00:03 +00:00 was refused as unauthenticated at 00:00:03 UTC under index 9: `blue-1` may not send it, or only with a person's yes; set the schedule again as an agent or a person that may","missed runs are made up by a single run"],"next":4000}
 
 # Whoever sets it anew lends it their rights.
 > heron schedule.set {"schedule":"blue-s","every_ms":1000,"commands":[{"kv.increment":{"key":"blue-n"}}]}
 > time +1000
 > pulse
 ---
-  agent.met {"agent":"heron","id":4}
+  agent.met {"agent":"heron","id":6}
   schedule.set {"schedule":"blue-s","agent":"heron","next":4000}
 {"state":"running","next":4000,"next_local":"Thu 1970-01-01 00:00:04 +00:00","replaced":true}
   schedule.fired {"schedule":"blue-s","tick":4000,"at":4000,"missed":0}
-  kv.incremented {"key":"blue-n","revision":5,"value":1}
+  kv.incremented {"key":"blue-n","revision":7,"value":1}

@@ -254,7 +254,7 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
             "names of steps, keys, the words of questions and the reasons of failures, which are no payloads"
                 .into(),
         );
-        all.push("what the tasks have written elsewhere, such as in values, topics or other tasks; find it with --containing".into());
+        all.push("what the tasks have written elsewhere, such as in values, topics or other tasks, and earlier bodies of schedules; find it with --containing".into());
     }
     if findings.has_turns {
         all.push("the history of their conversations, if it is kept, which models get in later turns; erase it with --containing, or find its events in `synod journal list conversation-` for --journal".into());

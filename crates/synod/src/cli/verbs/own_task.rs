@@ -37,25 +37,28 @@ fn has_step_key(matches: &ArgMatches) -> bool {
     own.zip(matches.word(grammar::KEY)).is_some_and(|(own, key)| key.contains(&own))
 }
 
-/// Whether the command has the key of a step, and acts as a worker whose name another attempt may not have.
+/// Whether a step sends a request key under the name of its worker, which the next attempt may not have.
 fn depends_on_worker(place: &Place, matches: &ArgMatches) -> bool {
-    has_step_key(matches) && space_of_holder(place).is_some() && matches.word("as").is_none()
+    let is_keyed = var("SYNOD_STEP_KEY").is_ok() && matches.word(grammar::KEY).is_some();
+    is_keyed && space_of_holder(place).is_some() && matches.word("as").is_none()
 }
 
 /// The space for a command. A step's key is used once for its task, whichever worker holds it; pushed tasks get the task's labels and budgets.
 pub async fn space(place: &Place, command: &str, matches: &ArgMatches) -> Result<Space, Failure> {
     let (space, has_key) = (place.space()?, has_step_key(matches));
-    if !has_key && !matches!(command, "queue.push" | "queue.push_all" | "space.txn" | "schedule.fire") {
-        return Ok(space);
+    let pushes = matches!(command, "queue.push" | "queue.push_all" | "space.txn" | "schedule.fire");
+    let own = if has_key || pushes { task(place, &space).await? } else { None };
+    if let Some(own) = own.filter(|_| has_key) {
+        return Ok(space.with_parent(own).with_keys_of(own));
     }
-    match task(place, &space).await? {
-        Some(own) if has_key => return Ok(space.with_parent(own).with_keys_of(own)),
-        Some(own) => return Ok(space.with_parent(own)),
-        None if !depends_on_worker(place, matches) => {}
-        None if var("SYNOD_STRICT").is_ok() => return Err(Failure::usage(repeated("in another space"))),
-        None => show::note(repeated("in another space")),
+    if depends_on_worker(place, matches) {
+        let risk = if has_key { repeated("in another space") } else { OWN_KEY.to_owned() };
+        if var("SYNOD_STRICT").is_ok() {
+            return Err(Failure::usage(risk));
+        }
+        show::note(risk);
     }
-    Ok(space)
+    Ok(own.map(|own| space.with_parent(own)).unwrap_or(space))
 }
 
 /// Refuses the key of a step for a hash table, which knows no tasks.
@@ -63,8 +66,10 @@ pub fn check_for_table(place: &Place, matches: &ArgMatches) -> Result<(), Failur
     if depends_on_worker(place, matches) { Err(Failure::usage(repeated("in a hash table"))) } else { Ok(()) }
 }
 
+const OWN_KEY: &str = "this request key belongs to the worker's name, so another worker would repeat the command; make it from $SYNOD_STEP_KEY, or add --as NAME, with the same name for all workers";
+
 fn repeated(place: &str) -> String {
     format!(
-        "{place}, the key of a step belongs to the worker's name, so another worker would repeat this command; add --as NAME, with the same name for all workers"
+        "{place}, a request key belongs to the worker's name, so another worker would repeat this command; add --as NAME, with the same name for all workers"
     )
 }

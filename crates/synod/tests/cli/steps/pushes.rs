@@ -94,14 +94,20 @@ fn every_command_with_the_key_of_a_step_is_used_once_or_names_the_risk() {
         let replies: Vec<Value> = house.lines("replies").iter().map(|it| it.parse().unwrap()).collect();
         assert!(replies.len() == 2 && replies[0]["index"] == replies[1]["index"], "{replies:?}");
     }
-    let (in_table, elsewhere) = ("dht increment sums n", "kv increment n --space elsewhere");
-    for (command, flags, is_refused) in
-        [(in_table, &[][..], true), (elsewhere, &["--strict"], true), (elsewhere, &[], false)]
-    {
+    let in_table = "dht increment sums n --request-key $SYNOD_STEP_KEY";
+    let elsewhere = "kv increment n --space elsewhere --request-key $SYNOD_STEP_KEY";
+    let own_key = "kv increment n --request-key invoice-17";
+    for (command, flags, is_refused) in [
+        (in_table, &[][..], true),
+        (elsewhere, &["--strict"], true),
+        (elsewhere, &[], false),
+        (own_key, &["--strict"], true),
+        (own_key, &[], false),
+    ] {
         let house = House::open();
         house.ask("dht create sums");
         push(&house);
-        let send = format!("synod {command} --request-key $SYNOD_STEP_KEY");
+        let send = format!("synod {command}");
         let script = format!(
             "synod step send -- sh -c '{send} 2> said; echo $? > exits; {send} --as sums 2>> said; echo $? >> exits'"
         );

@@ -1,0 +1,115 @@
+> heron schedule.set {"schedule":"each","every_ms":60000,"missed":"all","commands":[{"queue.push":{"queue":"each"}}]}
+> heron schedule.set {"schedule":"one","every_ms":60000,"commands":[{"queue.push":{"queue":"one"}}]}
+> heron schedule.set {"schedule":"none","every_ms":60000,"missed":"skip","commands":[{"queue.push":{"queue":"none"}}]}
+> wren schedule.set {"schedule":"gated","every_ms":60000,"commands":[{"kv.check":{"key":"open"}}]}
+> owner fleet.pause {"agent":"heron"}
+> time +60000
+> pulse
+---
+  agent.met {"agent":"heron","id":1}
+  schedule.set {"schedule":"each","agent":"heron","next":61000}
+{"state":"running","next":61000,"next_local":"Thu 1970-01-01 00:01:01 +00:00","replaced":false}
+  schedule.set {"schedule":"one","agent":"heron","next":61000}
+{"state":"running","next":61000,"next_local":"Thu 1970-01-01 00:01:01 +00:00","replaced":false}
+  schedule.set {"schedule":"none","agent":"heron","next":61000}
+{"state":"running","next":61000,"next_local":"Thu 1970-01-01 00:01:01 +00:00","replaced":false}
+  agent.met {"agent":"wren","id":5}
+  schedule.set {"schedule":"gated","agent":"wren","next":61000}
+{"state":"running","next":61000,"next_local":"Thu 1970-01-01 00:01:01 +00:00","replaced":false}
+  agent.met {"agent":"owner","id":7}
+  fleet.paused {"of":"agent","name":"heron","by":"owner"}
+{"paused":true}
+  schedule.fired {"schedule":"each","tick":61000,"at":61000,"missed":0}
+  schedule.fired {"schedule":"one","tick":61000,"at":61000,"missed":0}
+  schedule.fired {"schedule":"none","tick":61000,"at":61000,"missed":0}
+  schedule.fired {"schedule":"gated","tick":61000,"at":61000,"missed":0}
+  schedule.refused {"schedule":"each","tick":61000,"code":"held"}
+  queue.pushed {"queue":"fleet","task":9,"state":"parked"}
+  queue.parked {"task":9,"question":"schedule `each` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for the refused firings now?"}
+  schedule.refused {"schedule":"one","tick":61000,"code":"held"}
+  queue.pushed {"queue":"fleet","task":11,"state":"parked"}
+  queue.parked {"task":11,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for the refused firings now?"}
+  schedule.refused {"schedule":"none","tick":61000,"code":"held"}
+  schedule.refused {"schedule":"gated","tick":61000,"code":"conflict"}
+
+# One question covers all ticks until its answer.
+> time +60000
+> pulse
+> save_load
+> ask schedule.why {"schedule":"each"}
+---
+  schedule.fired {"schedule":"each","tick":121000,"at":121000,"missed":0}
+  schedule.fired {"schedule":"one","tick":121000,"at":121000,"missed":0}
+  schedule.fired {"schedule":"none","tick":121000,"at":121000,"missed":0}
+  schedule.fired {"schedule":"gated","tick":121000,"at":121000,"missed":0}
+  schedule.refused {"schedule":"each","tick":121000,"code":"held"}
+  schedule.refused {"schedule":"one","tick":121000,"code":"held"}
+  schedule.refused {"schedule":"none","tick":121000,"code":"held"}
+  schedule.refused {"schedule":"gated","tick":121000,"code":"conflict"}
+{"state":"running","because":["`each` runs every 1 min; next run at Thu 1970-01-01 00:03:01 +00:00, in 1 min 0 s","it carries out `queue.push` as `heron`, which set it at Thu 1970-01-01 00:00:01 +00:00, with the rights of `owner`","it was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; a person has been asked, see `synod inbox`","runs: 2, refused: 2, skipped: 0","the run of Thu 1970-01-01 00:02:01 +00:00 was refused as held at 00:02:01 UTC under index 9; repeat it with `synod schedule fire each`","missed runs are made up one by one, at most the newest 1000"],"next":181000}
+
+# A yes during the pause is refused again, and leads to a new question.
+> owner queue.answer {"task":9,"answer":"fire now","choice":1}
+> pulse
+---
+  queue.answered {"task":9}
+  queue.finished {"task":9}
+{"state":"done"}
+  schedule.fired {"schedule":"each","tick":61000,"at":121000,"missed":0}
+  schedule.fired {"schedule":"each","tick":121000,"at":121000,"missed":0}
+  schedule.refused {"schedule":"each","tick":61000,"code":"held"}
+  queue.pushed {"queue":"fleet","task":13,"state":"parked"}
+  queue.parked {"task":13,"question":"schedule `each` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for the refused firings now?"}
+  schedule.refused {"schedule":"each","tick":121000,"code":"held"}
+
+> owner fleet.resume {"agent":"heron"}
+> owner queue.answer {"task":13,"answer":"fire now","choice":1}
+> pulse
+---
+  fleet.resumed {"of":"agent","name":"heron"}
+{"paused":false}
+  queue.answered {"task":13}
+  queue.finished {"task":13}
+{"state":"done"}
+  schedule.fired {"schedule":"each","tick":61000,"at":121000,"missed":0}
+  schedule.fired {"schedule":"each","tick":121000,"at":121000,"missed":0}
+  queue.pushed {"queue":"each","task":14,"state":"ready"}
+  queue.pushed {"queue":"each","task":15,"state":"ready"}
+
+# New times may be meant for another occasion.
+> heron schedule.set {"schedule":"one","once_at":9000000,"commands":[{"queue.push":{"queue":"other"}}]}
+> owner queue.answer {"task":11,"answer":"fire now","choice":1}
+---
+  schedule.set {"schedule":"one","agent":"heron","next":9000000}
+{"state":"running","next":9000000,"next_local":"Thu 1970-01-01 02:30:00 +00:00","replaced":true}
+  queue.pushed {"queue":"fleet","task":17,"state":"parked"}
+  queue.parked {"task":17,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; it was set again with other times; shall it make up for the refused firings now, with its new commands?"}
+  queue.cancelled {"task":11}
+conflict: task 11 has no open question: it is cancelled; see `synod why 11`
+
+# A task that fires a schedule passes on its run. The schedule's own label replaces that of the task, but another account is refused.
+> owl queue.push {"queue":"q","labels":["school=1"],"account":"s1"}
+> robin queue.claim {"queue":"q"}
+> owl schedule.set {"schedule":"label","once_at":9000000,"commands":[{"queue.push":{"queue":"pay","labels":["school=2"]}}]}
+> owl schedule.set {"schedule":"account","once_at":9000000,"commands":[{"queue.push":{"queue":"pay","account":"s2"}}]}
+> robin schedule.fire {"schedule":"label"}
+> robin schedule.fire {"schedule":"account"}
+---
+  agent.met {"agent":"owl","id":18}
+  queue.pushed {"queue":"q","task":19,"state":"ready"}
+{"task":19,"state":"ready","existing":false}
+  agent.met {"agent":"robin","id":20}
+  queue.claimed {"task":19,"fence":21,"agent":"robin","attempt":1}
+{"tasks":[{"task":19,"fence":21,"attempt":1,"until":151000,"priority":100}]}
+  schedule.set {"schedule":"label","agent":"owl","next":9000000}
+{"state":"running","next":9000000,"next_local":"Thu 1970-01-01 02:30:00 +00:00","replaced":false}
+  schedule.set {"schedule":"account","agent":"owl","next":9000000}
+{"state":"running","next":9000000,"next_local":"Thu 1970-01-01 02:30:00 +00:00","replaced":false}
+  schedule.called {"schedule":"label","agent":"robin"}
+{"next":9000000}
+  queue.pushed {"queue":"pay","task":24,"state":"ready"}
+  schedule.called {"schedule":"account","agent":"robin"}
+{"next":9000000}
+  schedule.refused {"schedule":"account","tick":0,"code":"denied"}
+  queue.pushed {"queue":"fleet","task":26,"state":"parked"}
+  queue.parked {"task":26,"question":"schedule `account` was fired outside of its times and was refused as denied at Thu 1970-01-01 00:02:01 +00:00; shall it fire once as `owl` now?"}
