@@ -15,16 +15,17 @@
 //! So each payload that such a machine takes from a deferred transaction gets an alias at the index where the transaction runs, and the fold remembers which payload it stands for.
 //! Aliases are deleted when state no longer refers to anything as old.
 
+use super::request::context;
 use super::{Fold, REACTIONS_DEEP};
 use crate::deferred::{LENT, Lent};
 use crate::entry::Envelope;
 use crate::ids::{Index, Serial};
 use crate::json::{NoBodies, Render};
-use crate::machine::Machine;
-use crate::machines::Rank;
+use crate::machine::{Context, Machine};
 use crate::machines::ballot::Ballots;
 use crate::machines::fleet::Fleet;
 use crate::machines::space::Commands;
+use crate::machines::{Rank, queue};
 use crate::reaction::{Notice, Reaction};
 use crate::refusal::{self, Code, Refusal};
 use crate::registry::{Command, Machines};
@@ -124,6 +125,36 @@ impl Fold {
         }
         // Reactions to these refusals would start the cycle again.
         self.deferred.clear();
+    }
+
+    /// Lets the tasks of a schedule that is fired by hand come from the task of the agent that fires it.
+    pub(super) fn note_firing_task(&mut self, schedule: &str, ticket: Index) -> Result<(), Refusal> {
+        let queues = &self.machines.queue;
+        if self.causes.usual.is_none() {
+            let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
+            let sender = queues.sender(&Context { causes: Some(&self.causes), ..cx })?;
+            self.causes.usual = sender.map(|task| queues.origin_from(task));
+        }
+        // The caller would not see the refusal of such a push.
+        let own = self.causes.usual.and_then(|origin| queues.account_of(origin.parent));
+        let own = own.filter(|_| self.settings().rules().requests_have_parents());
+        let Some((own, told)) = own.zip(self.machines.schedule.told(schedule)) else { return Ok(()) };
+        let is_other = |account: Option<&str>, parent: Option<Serial>| {
+            parent.is_none() && account.is_some_and(|it| it != own)
+        };
+        let leaves = |command: &Command<'_>| match command {
+            Command::Queue(queue::Command::Push(push)) => is_other(push.account, push.parent),
+            Command::Queue(queue::Command::PushAll(all)) => {
+                all.tasks.iter().any(|it| is_other(it.account, it.parent))
+            }
+            _ => false,
+        };
+        if told.read(|commands| commands.parts().unwrap_or_default().iter().any(leaves)) {
+            return Err(refusal::denied(format!(
+                "schedule `{schedule}` pushes for another account than `{own}`, which your task belongs to; fire it under another agent name than the worker's"
+            )));
+        }
+        Ok(())
     }
 
     /// Who sends the commands. A person may use their author, and so may an agent that could act as it, if that is no person.
@@ -229,7 +260,7 @@ impl Fold {
 impl Fold {
     /// Lets the next request trigger commands that heron has sent at index 2, and returns their names.
     pub fn defer(&mut self, commands: &Commands<'_>, principal: &str) -> Result<Vec<Box<str>>, Refusal> {
-        use crate::machine::{Caller, Context, Out};
+        use crate::machine::{Caller, Out};
         let caller = Caller { principal: principal.into(), name: "heron".into(), ..Caller::default() };
         let (settings, mut bodies) = (crate::settings::Settings::unset(), tables::Bodies::default());
         let moment = crate::ids::Timestamp { index: Index(2), time: crate::ids::Millis(0) };

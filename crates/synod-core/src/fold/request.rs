@@ -257,13 +257,8 @@ impl Fold {
             Command::Fleet(Fleet::Reserve(reserve)) => return self.reserve(reserve, ticket, may_wait),
             Command::Fleet(Fleet::Settle(settle)) => return self.settle_call(settle),
             Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
-            // The tasks of the run come from the task of the agent that fires it.
-            Command::Schedule(schedule::Command::Fire(_))
-                if self.settings().rules().checks_causes() && self.causes.usual.is_none() =>
-            {
-                let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
-                let sender = self.machines.queue.sender(&Context { causes: Some(&self.causes), ..cx })?;
-                self.causes.usual = sender.map(|task| self.machines.queue.origin_from(task));
+            Command::Schedule(schedule::Command::Fire(fire)) if self.settings().rules().checks_causes() => {
+                self.note_firing_task(fire.schedule, ticket)?
             }
             _ => {}
         }

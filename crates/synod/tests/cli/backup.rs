@@ -76,6 +76,7 @@ fn a_schedule_that_was_due_after_the_backup_fires_only_if_a_person_says_so() {
         house.start();
         let (inbox, fired) = (house.run(&["inbox"]).out, count(&house, "fired"));
         assert!(inbox.contains("schedule `wages` was due") && count(&house, "left_out") == 0, "{inbox}");
+        assert_eq!(house.json(&["inbox"])["questions"][0]["from"], "synod");
         let question = house.ask("queue list fleet --state parked")["tasks"][0]["task"].to_string();
         house.json(&["answer", &question, answer]);
         let (more, is_skipped) = (u64::from(answer != "skip"), answer == "skip");

@@ -171,6 +171,11 @@ impl Queues {
                         "task {task} needs a person's yes; push it again to ask for it, or ask a person to retry it"
                     )).because(Reason::NeedsApproval));
                 }
+                Some(Matter::Firing) => {
+                    return Err(refusal::conflict(format!(
+                        "task {task} was a question about a schedule; fire that with `synod schedule fire`"
+                    )));
+                }
                 Some(_) => {
                     return Err(refusal::conflict(format!(
                         "task {task} was a question about a limit; it is asked again when the limit is reached again"

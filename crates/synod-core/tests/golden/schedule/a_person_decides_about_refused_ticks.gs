@@ -87,13 +87,13 @@
   queue.cancelled {"task":11}
 conflict: task 11 has no open question: it is cancelled; see `synod why 11`
 
-# A task that fires a schedule passes on its run. The schedule's own label replaces that of the task, but another account is refused.
+# A task that fires a schedule passes on its run. The schedule's own label replaces that of the task, but for another account the request is refused, with all of its transaction.
 > owl queue.push {"queue":"q","labels":["school=1"],"account":"s1"}
 > robin queue.claim {"queue":"q"}
 > owl schedule.set {"schedule":"label","once_at":9000000,"commands":[{"queue.push":{"queue":"pay","labels":["school=2"]}}]}
 > owl schedule.set {"schedule":"account","once_at":9000000,"commands":[{"queue.push":{"queue":"pay","account":"s2"}}]}
 > robin schedule.fire {"schedule":"label"}
-> robin schedule.fire {"schedule":"account"}
+> robin space.txn {"commands":[{"kv.put":{"key":"paid","value":1}},{"schedule.fire":{"schedule":"account"}}]}
 ---
   agent.met {"agent":"owl","id":18}
   queue.pushed {"queue":"q","task":19,"state":"ready"}
@@ -108,8 +108,4 @@ conflict: task 11 has no open question: it is cancelled; see `synod why 11`
   schedule.called {"schedule":"label","agent":"robin"}
 {"next":9000000}
   queue.pushed {"queue":"pay","task":24,"state":"ready"}
-  schedule.called {"schedule":"account","agent":"robin"}
-{"next":9000000}
-  schedule.refused {"schedule":"account","tick":0,"code":"denied"}
-  queue.pushed {"queue":"fleet","task":26,"state":"parked"}
-  queue.parked {"task":26,"question":"schedule `account` was fired outside of its times and was refused as denied at Thu 1970-01-01 00:02:01 +00:00; shall it fire once as `owl` now?"}
+denied: command 2 (schedule.fire): schedule `account` pushes for another account than `s1`, which your task belongs to; fire it under another agent name than the worker's

@@ -66,7 +66,7 @@ pub fn check_for_table(place: &Place, matches: &ArgMatches) -> Result<(), Failur
     if depends_on_worker(place, matches) { Err(Failure::usage(repeated("in a hash table"))) } else { Ok(()) }
 }
 
-const OWN_KEY: &str = "this request key belongs to the worker's name, so another worker would repeat the command; make it from $SYNOD_STEP_KEY, or add --as NAME, with the same name for all workers";
+const OWN_KEY: &str = "this request key belongs to the worker's name, so another worker would repeat this command; make the key from $SYNOD_STEP_KEY, or push with --unique";
 
 fn repeated(place: &str) -> String {
     format!(

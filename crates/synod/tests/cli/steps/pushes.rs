@@ -113,7 +113,11 @@ fn every_command_with_the_key_of_a_step_is_used_once_or_names_the_risk() {
         );
         drain_with(&house, flags, &script);
         assert_eq!(house.lines("exits"), [if is_refused { "2" } else { "0" }, "0"], "{command}");
-        assert_eq!(house.lines("said").concat().matches("add --as NAME").count(), 1, "{command}");
+        assert_eq!(
+            house.lines("said").concat().matches("another worker would repeat").count(),
+            1,
+            "{command}"
+        );
     }
 }
 

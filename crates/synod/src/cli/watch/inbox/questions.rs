@@ -108,10 +108,11 @@ impl Question {
     /// From a task; `None` if it has no question.
     pub fn of_task(Parked { task, asker, content, attached }: &Parked) -> Option<Question> {
         let content = content.as_ref().map_or(String::new(), |content| format!("\n{content}"));
+        let node = (task.matter.as_deref() == Some("firing")).then(|| "synod".to_owned());
         Some(Question {
             mail: false,
             id: task.task,
-            from: asker.clone().or(task.asked_by.clone()),
+            from: asker.clone().or(task.asked_by.clone()).or(node),
             about: task.queue.clone(),
             text: task.question.clone()? + &content,
             options: task.options.clone(),
