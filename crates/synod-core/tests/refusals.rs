@@ -101,7 +101,7 @@ const ROWS: &[Row] = &[
     ("red/fox", "space.accept_clock", "{}", Code::Denied, "does not allow space.accept_clock"),
     ("owner/x", "space.redact", r#"{"index":999999,"reason":"r"}"#, Code::NotFound, "no request has the index 999999"),
     ("owner/x", "space.upgrade", r#"{"to":1}"#, Code::Conflict, "the space already uses fold version 30"),
-    ("owner/x", "space.upgrade", r#"{"to":30}"#, Code::Unsupported, "supports fold versions up to 29, not 30"),
+    ("owner/x", "space.upgrade", r#"{"to":31}"#, Code::Unsupported, "supports fold versions up to 30, not 31"),
     ("red/fox", "space.upgrade", r#"{"to":2}"#, Code::Denied, "does not allow space.upgrade"),
     ("owner/x", "space.redact", r#"{"index":0,"reason":"r"}"#, Code::NotFound, "no request has the index 0"),
     ("red/fox", "space.redact", r#"{"index":1,"reason":"r"}"#, Code::Denied, "does not allow space.redact"),

@@ -331,6 +331,7 @@ impl Rules {
     }
 
     /// A person decides whether a schedule makes up for firings that were refused, or that are overdue after a restore.
+    /// The caller of a firing by hand gets the refusal of its commands.
     pub fn doubts_firings(self) -> bool {
         self.0 >= 30
     }

@@ -222,6 +222,16 @@ def test_a_push_inside_of_another_command_joins_the_run(client: Client, way: str
     assert len(list(client.queue.list("letters", label="tenant=1"))) == 1
 
 
+def test_a_program_of_synod_work_pushes_into_its_run() -> None:
+    code = "import synod; c = synod.Client(); assert c.queue.claim('other').tasks; c.queue.push('letters')"
+    with Node() as node:
+        node.client.queue.push("q", labels=["tenant=1"], attempts_max=1)
+        node.client.queue.push("other", labels=["tenant=2"])
+        work = [synod.testing.program(), "work", "q", "--drain", "--", sys.executable, "-c", code]
+        subprocess.run(work, check=True, cwd=node.data)
+        assert len(list(node.client.queue.list("letters", label="tenant=1"))) == 1
+
+
 def test_missing_data_is_not_taken_for_a_value(client: Client, caplog: Any) -> None:
     def total(initial: int) -> int:
         return client.journal.fold("j", lambda state, event: state + (event.data or 0), initial).state

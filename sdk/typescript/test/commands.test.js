@@ -134,6 +134,16 @@ test("a push inside of another command joins the run", async (context) => {
   assert.deepEqual(parents, [ended.result, ended.result, ended.result]);
 });
 
+test("a program of `synod work` pushes into its run", async () => {
+  const { synod, data } = connect();
+  await synod.queue.push("q", null, { labels: ["tenant=1"], attemptsMax: 1 });
+  await synod.queue.push("other", null, { labels: ["tenant=2"] });
+  const code = `const { queue } = new (await import("synod")).Synod(); await queue.claim("other"); await queue.push("letters");`;
+  const options = { env: { SYNOD_DATA: data, SYNOD_SPACE: synod.spaceName }, cwd: new URL("..", import.meta.url) };
+  execFileSync(program, ["work", "q", "--drain", "--", process.execPath, "--input-type=module", "-e", code], { ...options, stdio: "ignore" });
+  assert.equal((await synod.queue.list("letters", { label: "tenant=1" })).tasks.length, 1);
+});
+
 test("a strict task fails if JSON loses a part of its result", async (context) => {
   for (const part of [new Map([[1, 2]]), new Set([1]), NaN])
     assert.match((await outcome(context, connect().synod, () => ({ part }))).reason ?? "", /JSON cannot keep/);

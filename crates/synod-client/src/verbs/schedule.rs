@@ -38,7 +38,7 @@ verb! { "Delete a schedule. Use it when a schedule is no longer needed."
     schedule: String = "The schedule.",
 } }
 
-verb! { "Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome."
+verb! { "Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. If they are refused, so is this command, unless a condition among them is not met. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome."
 "schedule" "fire" Fire -> FireReply {
     schedule: String = "The schedule.",
 } }
@@ -81,7 +81,7 @@ pause(schedule: &str) -> () = tell Pause { schedule: schedule.into() };
 resume(schedule: &str) -> Option<u64> = send Resume { schedule: schedule.into() } .next;
 "Delete a schedule."
 delete(schedule: &str) -> u64 = send Delete { schedule: schedule.into() } .fired;
-"Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you."
+"Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. If they are refused, so is this command, unless a condition among them is not met."
 fire(schedule: &str) -> () = tell Fire { schedule: schedule.into() };
 "List schedules."
 list() -> ListReply = send List { ..Default::default() };

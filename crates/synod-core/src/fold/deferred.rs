@@ -15,19 +15,18 @@
 //! So each payload that such a machine takes from a deferred transaction gets an alias at the index where the transaction runs, and the fold remembers which payload it stands for.
 //! Aliases are deleted when state no longer refers to anything as old.
 
-use super::request::context;
 use super::{Fold, REACTIONS_DEEP};
 use crate::deferred::{LENT, Lent};
 use crate::entry::Envelope;
 use crate::ids::{Index, Serial};
 use crate::json::{NoBodies, Render};
-use crate::machine::{Context, Machine};
+use crate::machine::Machine;
 use crate::machines::ballot::Ballots;
 use crate::machines::fleet::Fleet;
 use crate::machines::space::Commands;
-use crate::machines::{Rank, queue};
+use crate::machines::{Rank, schedule};
 use crate::reaction::{Notice, Reaction};
-use crate::refusal::{self, Code, Refusal};
+use crate::refusal::{self, Code, Consequence, Refusal};
 use crate::registry::{Command, Machines};
 use crate::rights::Principal;
 use crate::tables;
@@ -127,34 +126,37 @@ impl Fold {
         self.deferred.clear();
     }
 
-    /// Lets the tasks of a schedule that is fired by hand come from the task of the agent that fires it.
-    pub(super) fn note_firing_task(&mut self, schedule: &str, ticket: Index) -> Result<(), Refusal> {
-        let queues = &self.machines.queue;
-        if self.causes.usual.is_none() {
-            let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
-            let sender = queues.sender(&Context { causes: Some(&self.causes), ..cx })?;
-            self.causes.usual = sender.map(|task| queues.origin_from(task));
-        }
-        // The caller would not see the refusal of such a push.
-        let own = self.causes.usual.and_then(|origin| queues.account_of(origin.parent));
-        let own = own.filter(|_| self.settings().rules().requests_have_parents());
-        let Some((own, told)) = own.zip(self.machines.schedule.told(schedule)) else { return Ok(()) };
-        let is_other = |account: Option<&str>, parent: Option<Serial>| {
-            parent.is_none() && account.is_some_and(|it| it != own)
-        };
-        let leaves = |command: &Command<'_>| match command {
-            Command::Queue(queue::Command::Push(push)) => is_other(push.account, push.parent),
-            Command::Queue(queue::Command::PushAll(all)) => {
-                all.tasks.iter().any(|it| is_other(it.account, it.parent))
+    /// Tries the commands of the schedules that a request has just fired, so that its caller gets their refusal. All of it must be undone afterwards.
+    ///
+    /// A condition that is not met is no error: the firing counts, as at a planned time.
+    pub(super) fn try_fired(&mut self) -> Result<(), Refusal> {
+        let (confined, lent) =
+            (self.memo.confined.as_ref().map(|_| self.memo.caller.principal.clone()), self.lent);
+        let fired = self.out.reactions.iter().filter_map(|reaction| match reaction {
+            Reaction::Deferred { machine, key, told } if told.fired.is_some() => {
+                Some(Due { machine: *machine, key: *key, told: told.clone() })
             }
-            _ => false,
+            _ => None,
+        });
+        let tried = fired.collect::<Vec<_>>().iter().try_for_each(|due| {
+            let envelope = self.runs_as(&due.told);
+            let is_hidden = confined.as_deref().is_some_and(|own| own != envelope.principal);
+            self.deferred(due, &envelope).map_err(|refusal| (refusal, is_hidden))
+        });
+        (self.lent, self.memo.valid) = (lent, false);
+        let Some((mut refusal, is_hidden)) = tried.err().filter(|(it, _)| !schedule::is_condition(it)) else {
+            return Ok(());
         };
-        if told.read(|commands| commands.parts().unwrap_or_default().iter().any(leaves)) {
-            return Err(refusal::denied(format!(
-                "schedule `{schedule}` pushes for another account than `{own}`, which your task belongs to; fire it under another agent name than the worker's"
-            )));
+        // The text may name things outside of the caller's rights.
+        if is_hidden {
+            refusal = Refusal::new(refusal.code, "they run as its author; ask an admin for the cause");
         }
-        Ok(())
+        // The caller's own credential is valid, and a person's yes to the request would not cover the commands.
+        if refusal.code == Code::Unauthenticated {
+            refusal.code = Code::Denied;
+        }
+        refusal.then = refusal.then.filter(|then| matches!(**then, Consequence::Ask(_)));
+        Err(refusal.within("the commands of the schedule were refused"))
     }
 
     /// Who sends the commands. A person may use their author, and so may an agent that could act as it, if that is no person.
@@ -260,7 +262,7 @@ impl Fold {
 impl Fold {
     /// Lets the next request trigger commands that heron has sent at index 2, and returns their names.
     pub fn defer(&mut self, commands: &Commands<'_>, principal: &str) -> Result<Vec<Box<str>>, Refusal> {
-        use crate::machine::{Caller, Out};
+        use crate::machine::{Caller, Context, Out};
         let caller = Caller { principal: principal.into(), name: "heron".into(), ..Caller::default() };
         let (settings, mut bodies) = (crate::settings::Settings::unset(), tables::Bodies::default());
         let moment = crate::ids::Timestamp { index: Index(2), time: crate::ids::Millis(0) };

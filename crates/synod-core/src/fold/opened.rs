@@ -31,6 +31,15 @@ pub(crate) fn opens_epoch(from: Reader<'_>) -> bool {
     open(from).is_ok_and(|opened| opened.opens_epoch())
 }
 
+impl Decoded<'_, '_> {
+    /// Whether the request fires a schedule by hand.
+    #[inline]
+    pub fn fires(&self) -> bool {
+        let mut all = std::iter::once(&self.command).chain(&self.parts);
+        all.any(|command| matches!(command, Command::Schedule(crate::machines::schedule::Command::Fire(_))))
+    }
+}
+
 impl<'a> Opened<'a> {
     pub fn opens_epoch(&self) -> bool {
         self.envelope.principal.is_empty() && self.from.rest().starts_with(&[0, verbs::EPOCH])

@@ -64,7 +64,14 @@ impl Fold {
         let [machine, _] = decoded.command.tags();
         let mark = self.out.mark();
         self.begin_request();
-        let verdict = self.execute(&decoded, ticket.unwrap_or(self.index), fresh);
+        let mut verdict = self.execute(&decoded, ticket.unwrap_or(self.index), fresh);
+        if verdict.is_ok() && decoded.fires() && self.settings().rules().doubts_firings() {
+            verdict = self.try_fired().and_then(|()| {
+                self.undo(mark);
+                self.begin_request();
+                self.execute(&decoded, ticket.unwrap_or(self.index), fresh)
+            });
+        }
         let verdict = match (verdict, fresh) {
             (Ok(Done::Replied), Some(Fresh { key, hash, .. })) => {
                 self.keep_for_task(&decoded, key, hash).map(|()| Done::Replied)
@@ -257,8 +264,13 @@ impl Fold {
             Command::Fleet(Fleet::Reserve(reserve)) => return self.reserve(reserve, ticket, may_wait),
             Command::Fleet(Fleet::Settle(settle)) => return self.settle_call(settle),
             Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
-            Command::Schedule(schedule::Command::Fire(fire)) if self.settings().rules().checks_causes() => {
-                self.note_firing_task(fire.schedule, ticket)?
+            // The tasks of the run come from the task of the agent that fires it.
+            Command::Schedule(schedule::Command::Fire(_))
+                if self.settings().rules().checks_causes() && self.causes.usual.is_none() =>
+            {
+                let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
+                let sender = self.machines.queue.sender(&Context { causes: Some(&self.causes), ..cx })?;
+                self.causes.usual = sender.map(|task| self.machines.queue.origin_from(task));
             }
             _ => {}
         }

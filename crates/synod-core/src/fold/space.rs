@@ -17,6 +17,9 @@ use crate::window::Window;
 /// The setting that follows the version of the entries and cannot be set.
 const VERSION: &str = "fold_version";
 
+/// The clock picks one of so many blocks of numbers for a restored space.
+const RESTORE_BLOCKS: u64 = 997;
+
 impl Fold {
     /// Commands that only the node itself may send.
     // If this were inlined, every request would set up its large stack frame.
@@ -125,6 +128,9 @@ impl Fold {
             self.memo.valid = false;
         }
         if repair.lost {
+            // Another restore, also of another backup, must not give out the same numbers.
+            (0..repair.clock.map_or(0, |clock| clock.0 % RESTORE_BLOCKS))
+                .for_each(|_| self.out.skip_serials());
             self.out.react(Reaction::RequestsLost { until: repair.clock.unwrap_or_default().max(self.time) });
         }
         self.out.event(&verbs::Repaired { what: repair.what });

@@ -36,6 +36,7 @@ mod times;
 mod vocabulary;
 mod why;
 
+pub(crate) use doubts::is_condition;
 pub use vocabulary::*;
 
 use crate::ids::{Millis, Serial, Timestamp};
@@ -172,7 +173,7 @@ impl Hooks for Schedules {
     ) {
         let tick = self.note_outcome(key, came.err().map(|refusal| refusal.code), moment, out);
         if let (Some(tick), Err(refusal), true) = (tick, came, settings.rules().doubts_firings()) {
-            self.doubt_refused((key, tick), refusal, (moment.time, settings), out);
+            self.doubt_refused((key, tick), refusal, settings, out);
         }
     }
 

@@ -258,6 +258,10 @@ impl Model {
 
     pub fn fire(&mut self, name: &'static str) -> bool {
         let Some(row) = self.rows.get_mut(name) else { return false };
+        // The caller gets every refusal but that of the gate.
+        if (row.plan.red && !self.red) || row.plan.lost {
+            return false;
+        }
         row.fired += 1;
         self.actions.push((name, row.plan.clone(), 0));
         true
@@ -303,7 +307,7 @@ impl Model {
                 assert_eq!(refused["code"], code);
                 if let Some(row) = self.rows.get_mut(name) {
                     row.refused += 1;
-                    row.is_asked |= code != "conflict" && (tick == 0 || row.plan.missed != "skip");
+                    row.is_asked |= code != "conflict" && row.plan.missed != "skip";
                 }
             } else {
                 *self.counts.entry(name).or_default() += 1;

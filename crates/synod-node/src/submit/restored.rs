@@ -31,7 +31,8 @@ pub(super) async fn explain(
     };
     let Some(newest) = newest(handle, principal).await else { return };
     // A restore leaves out the numbers that its lost requests may have had.
-    let may_be_skipped = named < newest - newest % Out::SKIPPED && newest < named + Out::SKIPPED;
+    let may_be_skipped =
+        named < newest - newest % Out::SKIPPED && newest % Out::SKIPPED < named % Out::SKIPPED;
     if newest < named || may_be_skipped && handle.lineage() != Lineage::default() {
         let (what, advice) = refusal.text.rsplit_once("; ").unwrap_or((&refusal.text, "check the number"));
         refusal.text = format!(

@@ -98,6 +98,16 @@ fn an_item_of_a_pipeline_has_a_higher_number_than_those_that_were_lost() {
     assert!(Some(start(&restored(&dir))) > lost, "the writer for Neo4j takes the number as a version");
 }
 
+#[test]
+fn restores_of_one_backup_give_out_different_numbers() {
+    let (house, copy) = (House::open(), House::empty());
+    let dir = copy.path().join("backup");
+    house.json(&["backup", dir.to_str().unwrap()]);
+    // Two of them agree in one case of 997, and all four in one of a billion.
+    let first = |_| restored(&dir).ask("queue push q")["task"].as_u64();
+    assert!((0..4).map(first).collect::<BTreeSet<_>>().len() > 1);
+}
+
 /// What was acknowledged so far.
 #[derive(Default)]
 struct Ledger {
@@ -351,7 +361,8 @@ fn whoever_has_seen_more_than_a_restored_node_is_told() {
         });
         if !late {
             lost(house.run(&["journal", "read", "order-1", revision]), "journal");
-            lost(house.run(&["queue", "list", "--after", "100000900"]), "list");
+            let ahead = house.ask("kv put newest 1")["revision"].as_u64().unwrap() + 900;
+            lost(house.run(&["queue", "list", "--after", &ahead.to_string()]), "list");
         }
     };
     ask(false);

@@ -294,13 +294,22 @@ export class Synod implements Caller {
     );
   }
 
+  /** The task whose labels and budgets pass to what this client pushes: that of its handler, or of `synod work`. */
+  private sender(): string | undefined {
+    const { workId, url, data } = this.options;
+    if (this.parent !== undefined) return this.parent === workId ? `${workId}` : undefined;
+    const isHolder = env("SYNOD_HOLDER") === `${this.spaceName}/${this.agentName?.split("@")[0]}`;
+    return isHolder && !url && !data ? env("SYNOD_TASK") : undefined;
+  }
+
   private async request(path: string, fields: object | string, waitMs: number, trace?: Trace): Promise<object> {
     const { key: given, work, workId } = this.options;
     if (work && !work.isHalted && !LEASES.has(path)) checkTimeout(this, path);
+    const sender = PUSHING.has(path) && this.sender();
     const headers = {
       "idempotency-key": given === undefined ? key() : latin1(given),
       ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }),
-      ...(PUSHING.has(path) && workId !== undefined && this.parent === workId && { "synod-parent": `${workId}` }),
+      ...(sender && { "synod-parent": sender }),
       ...trace,
     };
     const body = typeof fields === "string" ? fields : stringify(fields);

@@ -244,7 +244,7 @@ export class Schedule<C extends Caller = Caller> extends Handle<C> {
     return this.perform("delete", { schedule });
   }
 
-  /** Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome. */
+  /** Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. If they are refused, so is this command, unless a condition among them is not met. Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome. */
   fire(schedule: string): Promise<FireReply> {
     return this.perform("fire", { schedule });
   }

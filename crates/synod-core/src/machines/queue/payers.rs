@@ -17,7 +17,7 @@ impl Queues {
         self.tables.payers.get(task).map_or(&[], |payers| payers)
     }
 
-    pub(crate) fn account_of(&self, task: Serial) -> Option<&str> {
+    pub(super) fn account_of(&self, task: Serial) -> Option<&str> {
         self.payers(task).iter().find(|key| kind(key) == Of::Account).map(|key| &*key.1)
     }
 

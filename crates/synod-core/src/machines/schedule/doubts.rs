@@ -2,7 +2,7 @@
 //!
 //! After a restore, the lost node may have carried out a run. A second one would push a task with another number, and so pay under another idempotency key.
 //! Skipping it is no better: the node may have failed before it was due. Only the outside world shows which is the case.
-//! A refused run has no caller who would see the error.
+//! A refused run at a planned time has no caller who would see the error.
 //!
 //! ```text
 //!   requests were lost, or ─▶ the runs are set aside ─▶ question ─▶ yes: they are made up for, as `missed` says
@@ -12,22 +12,18 @@
 use super::*;
 use crate::machines::Question;
 
-/// The most open questions about one schedule that runs by hand can cause.
-const ASKED_MAX: usize = 100;
-
 impl Doubt {
     fn of(schedule: Serial, first: Millis, ticks: Vec<Millis>) -> Doubt {
-        Doubt { schedule, first, ticks, missed: 0, refused: None, is_by_hand: false, is_outdated: false }
+        Doubt { schedule, first, ticks, missed: 0, refused: None, successes: 0, is_outdated: false }
     }
 
     pub(super) fn describe(&self, plan: &Plan) -> String {
         let [first, last] = [self.first, *self.ticks.last().unwrap_or(&self.first)];
         let [from, to] = [first, last].map(|at| plan.timing.local(at));
         let lost = "and may have fired in the data that was lost";
-        let how = if self.is_by_hand { "was fired outside of its times and " } else { "" };
         match self.refused {
-            Some(Code::Held) => format!("{how}was stopped by a pause or a budget at {from}"),
-            Some(code) => format!("{how}was refused as {code} at {from}"),
+            Some(Code::Held) => format!("was stopped by a pause or a budget at {from}"),
+            Some(code) => format!("was refused as {code} at {from}"),
             None if first == last => format!("was due at {from}, {lost}"),
             None => format!("was due from {from} to {to}, {lost}"),
         }
@@ -36,8 +32,7 @@ impl Doubt {
     fn question(&self, plan: &Plan) -> String {
         let (name, what) = (&plan.name, self.describe(plan));
         let then = match (self.refused, self.ticks.len()) {
-            _ if self.is_by_hand => format!("fire once as `{}`", plan.deferred.agent),
-            (Some(_), _) => "make up for the refused firings".to_owned(),
+            (Some(_), _) => "make up for that and all later refusals".to_owned(),
             (None, 1) => "fire once".to_owned(),
             (None, count) => format!("fire {count} times"),
         };
@@ -51,7 +46,7 @@ impl Doubt {
 }
 
 /// Whether a refusal is the outcome of a condition among the commands, such as `kv.check` or a lock.
-fn is_condition(refusal: &Refusal) -> bool {
+pub(crate) fn is_condition(refusal: &Refusal) -> bool {
     match refusal.code {
         Code::Conflict | Code::Stale => true,
         Code::Held => refusal.holder.is_some(),
@@ -97,37 +92,35 @@ impl Schedules {
         }
     }
 
-    /// Sets aside a run that was refused; `tick` is 0 if it was started by hand. One question covers all planned runs that are refused until its answer.
+    /// Sets aside a planned run that was refused. One question covers all that are refused until its answer.
     pub(super) fn doubt_refused(
         &mut self,
         (schedule, tick): (Serial, Millis),
         refusal: &Refusal,
-        (now, settings): (Millis, &Settings),
+        settings: &Settings,
         out: &mut Out,
     ) {
-        let Some(plan) = self.tables.plans.get(schedule).filter(|_| !is_condition(refusal)) else { return };
-        let (missed, refused) = (plan.missed, Some(refusal.code));
-        // An agent must not add runs to a question that a person may have read.
-        if tick.0 == 0 {
-            if self.doubts_of(schedule).nth(ASKED_MAX - 1).is_none() {
-                self.ask(Doubt { refused, is_by_hand: true, ..Doubt::of(schedule, now, vec![now]) }, out);
-            }
+        let (Some(plan), Some(run)) = (self.tables.plans.get(schedule), self.tables.runs.get(schedule))
+        else {
+            return;
+        };
+        if tick.0 == 0 || plan.missed == Missed::Skip || is_condition(refusal) {
             return;
         }
-        let most = match missed {
-            Missed::Skip => return,
-            Missed::Once => 1,
-            Missed::All => settings.schedule_missed_max.max(1),
-        };
-        let open =
-            self.asked_about(schedule).find(|(_, it)| it.refused.is_some() && !it.is_by_hand).map(|it| it.0);
+        let successes = run.fired.saturating_sub(run.refused + run.under_way.len() as u64);
+        let (is_once, refused) = (plan.missed == Missed::Once, Some(refusal.code));
+        let open = self.asked_about(schedule).find(|(_, doubt)| doubt.refused.is_some()).map(|(key, _)| key);
         let Some(doubt) = open.and_then(|key| self.tables.doubts.edit(key)) else {
-            return self.ask(Doubt { refused, ..Doubt::of(schedule, tick, vec![tick]) }, out);
+            return self.ask(Doubt { refused, successes, ..Doubt::of(schedule, tick, vec![tick]) }, out);
         };
+        // One run makes up for those that were refused in a row, as for those that were missed in one stop.
+        if std::mem::replace(&mut doubt.successes, successes) == successes && is_once {
+            doubt.ticks.pop();
+            doubt.missed = doubt.missed.saturating_add(1);
+        }
         doubt.ticks.push(tick);
-        if doubt.ticks.len() as u64 > most {
+        if doubt.ticks.len() as u64 > settings.schedule_missed_max.max(1) {
             doubt.ticks.remove(0);
-            doubt.missed = doubt.missed.saturating_add((missed == Missed::Once).into());
         }
     }
 
@@ -157,10 +150,8 @@ impl Schedules {
         {
             *budget -= 1;
             let (schedule, tick) = (doubt.schedule, doubt.ticks.remove(0));
-            let missed = std::mem::take(&mut doubt.missed);
-            if doubt.ticks.is_empty() {
-                self.take_doubt(key);
-            }
+            let missed =
+                if doubt.ticks.is_empty() { self.take_doubt(key).map_or(0, |it| it.missed) } else { 0 };
             self.fire_tick(schedule, tick, missed, moment, budget, out);
         }
     }

@@ -64,12 +64,12 @@ record! {
         first: Millis,
         /// Planned times of those to carry out after a yes, oldest first.
         ticks: Vec<Millis>,
-        /// Number of earlier ones, which the first of those makes up for.
+        /// Number of earlier ones, which the last of those makes up for.
         missed: u64,
         /// How the first was refused; `None` if they were due after a restore.
         refused: Option<Code>,
-        /// Whether it is one run that was started by hand.
-        is_by_hand: bool,
+        /// How many runs of the schedule had taken effect when the last of these was refused.
+        successes: u64,
         /// Whether the schedule has got other times since.
         is_outdated: bool,
     }

@@ -30,7 +30,7 @@ impl Schedules {
         }));
         because.push(describe_counts(run));
         if let Some(last) = &run.last {
-            because.push(describe_last(view, plan, last));
+            because.push(describe_last(view, plan, last, self.asked_about(key).next().is_some()));
         }
         let late_ms = plan.late_ms.unwrap_or(view.settings.schedule_late_ms);
         because.push(match plan.missed {
@@ -74,7 +74,7 @@ fn describe_counts(run: &Run) -> String {
     format!("runs: {fired}, refused: {refused}, skipped: {left_out}")
 }
 
-fn describe_last(view: &View<'_>, plan: &Plan, last: &Last) -> String {
+fn describe_last(view: &View<'_>, plan: &Plan, last: &Last, is_asked: bool) -> String {
     let what = match last.tick {
         Some(tick) => format!("the run of {}", plan.timing.local(tick)),
         None => "the latest run, started by hand,".to_owned(),
@@ -86,6 +86,9 @@ fn describe_last(view: &View<'_>, plan: &Plan, last: &Last) -> String {
             "{what} was refused as {code} {when}: `{}` may not send it, or only with a person's yes; set the schedule again as an agent or a person that may",
             plan.deferred.agent
         ),
+        Some(code) if is_asked => {
+            format!("{what} was refused as {code} {when}; remove the cause, and answer the question")
+        }
         Some(code) => {
             format!("{what} was refused as {code} {when}; repeat it with `synod schedule fire {}`", plan.name)
         }

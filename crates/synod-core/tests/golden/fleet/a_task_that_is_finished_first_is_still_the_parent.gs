@@ -39,8 +39,4 @@ exhausted: command 2 (queue.push): task 2 of `q` has led to 1 generations of tas
 exhausted: command 2 (queue.push): task 2 of `q` has led to 1 generations of tasks, the maximum; push this one again when a person has agreed; a person has been asked (task 11)
   schedule.set {"schedule":"s","agent":"wren","next":31536000000}
 {"state":"running","next":31536000000,"next_local":"Fri 1971-01-01 00:00:00 +00:00","replaced":false}
-  schedule.called {"schedule":"s","agent":"wren"}
-{"next":31536000000}
-  schedule.refused {"schedule":"s","tick":0,"code":"exhausted"}
-  queue.pushed {"queue":"fleet","task":14,"state":"parked"}
-  queue.parked {"task":14,"question":"schedule `s` was fired outside of its times and was refused as exhausted at Thu 1970-01-01 00:00:01 +00:00; shall it fire once as `wren` now?"}
+exhausted: the commands of the schedule were refused: command 1 (queue.push): task 2 of `q` has led to 1 generations of tasks, the maximum; push this one again when a person has agreed; a person has been asked (task 11)

@@ -25,10 +25,10 @@
   schedule.fired {"schedule":"gated","tick":61000,"at":61000,"missed":0}
   schedule.refused {"schedule":"each","tick":61000,"code":"held"}
   queue.pushed {"queue":"fleet","task":9,"state":"parked"}
-  queue.parked {"task":9,"question":"schedule `each` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for the refused firings now?"}
+  queue.parked {"task":9,"question":"schedule `each` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for that and all later refusals now?"}
   schedule.refused {"schedule":"one","tick":61000,"code":"held"}
   queue.pushed {"queue":"fleet","task":11,"state":"parked"}
-  queue.parked {"task":11,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for the refused firings now?"}
+  queue.parked {"task":11,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for that and all later refusals now?"}
   schedule.refused {"schedule":"none","tick":61000,"code":"held"}
   schedule.refused {"schedule":"gated","tick":61000,"code":"conflict"}
 
@@ -46,7 +46,7 @@
   schedule.refused {"schedule":"one","tick":121000,"code":"held"}
   schedule.refused {"schedule":"none","tick":121000,"code":"held"}
   schedule.refused {"schedule":"gated","tick":121000,"code":"conflict"}
-{"state":"running","because":["`each` runs every 1 min; next run at Thu 1970-01-01 00:03:01 +00:00, in 1 min 0 s","it carries out `queue.push` as `heron`, which set it at Thu 1970-01-01 00:00:01 +00:00, with the rights of `owner`","it was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; a person has been asked, see `synod inbox`","runs: 2, refused: 2, skipped: 0","the run of Thu 1970-01-01 00:02:01 +00:00 was refused as held at 00:02:01 UTC under index 9; repeat it with `synod schedule fire each`","missed runs are made up one by one, at most the newest 1000"],"next":181000}
+{"state":"running","because":["`each` runs every 1 min; next run at Thu 1970-01-01 00:03:01 +00:00, in 1 min 0 s","it carries out `queue.push` as `heron`, which set it at Thu 1970-01-01 00:00:01 +00:00, with the rights of `owner`","it was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; a person has been asked, see `synod inbox`","runs: 2, refused: 2, skipped: 0","the run of Thu 1970-01-01 00:02:01 +00:00 was refused as held at 00:02:01 UTC under index 9; remove the cause, and answer the question","missed runs are made up one by one, at most the newest 1000"],"next":181000}
 
 # A yes during the pause is refused again, and leads to a new question.
 > owner queue.answer {"task":9,"answer":"fire now","choice":1}
@@ -59,7 +59,7 @@
   schedule.fired {"schedule":"each","tick":121000,"at":121000,"missed":0}
   schedule.refused {"schedule":"each","tick":61000,"code":"held"}
   queue.pushed {"queue":"fleet","task":13,"state":"parked"}
-  queue.parked {"task":13,"question":"schedule `each` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for the refused firings now?"}
+  queue.parked {"task":13,"question":"schedule `each` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; shall it make up for that and all later refusals now?"}
   schedule.refused {"schedule":"each","tick":121000,"code":"held"}
 
 > owner fleet.resume {"agent":"heron"}
@@ -83,7 +83,7 @@
   schedule.set {"schedule":"one","agent":"heron","next":9000000}
 {"state":"running","next":9000000,"next_local":"Thu 1970-01-01 02:30:00 +00:00","replaced":true}
   queue.pushed {"queue":"fleet","task":17,"state":"parked"}
-  queue.parked {"task":17,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; it was set again with other times; shall it make up for the refused firings now, with its new commands?"}
+  queue.parked {"task":17,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; it was set again with other times; shall it make up for that and all later refusals now, with its new commands?"}
   queue.cancelled {"task":11}
 conflict: task 11 has no open question: it is cancelled; see `synod why 11`
 
@@ -108,4 +108,60 @@ conflict: task 11 has no open question: it is cancelled; see `synod why 11`
   schedule.called {"schedule":"label","agent":"robin"}
 {"next":9000000}
   queue.pushed {"queue":"pay","task":24,"state":"ready"}
-denied: command 2 (schedule.fire): schedule `account` pushes for another account than `s1`, which your task belongs to; fire it under another agent name than the worker's
+denied: the commands of the schedule were refused: command 1 (queue.push): the task that leads to this one belongs to the account `s1`; leave out `account`, or push unrelated work under another agent name than the worker's
+
+# Ticks that are refused at different times are made up for separately, also with `once`.
+> heron schedule.delete {"schedule":"each"} ;; heron schedule.delete {"schedule":"none"} ;; wren schedule.delete {"schedule":"gated"}
+> heron schedule.set {"schedule":"rent","every_ms":1000,"commands":[{"kv.increment":{"key":"rents"}}]}
+> owner fleet.pause {"agent":"heron"}
+> owner schedule.fire {"schedule":"rent"}
+> time +1000
+> pulse
+> owner fleet.resume {"agent":"heron"}
+> time +1000
+> pulse
+> owner fleet.pause {"agent":"heron"}
+> time +1000
+> pulse
+> time +1000
+> pulse
+> owner fleet.resume {"agent":"heron"}
+---
+  schedule.deleted {"schedule":"each","agent":"heron"}
+{"fired":6}
+  schedule.deleted {"schedule":"none","agent":"heron"}
+{"fired":2}
+  schedule.deleted {"schedule":"gated","agent":"wren"}
+{"fired":2}
+  schedule.set {"schedule":"rent","agent":"heron","next":122000}
+{"state":"running","next":122000,"next_local":"Thu 1970-01-01 00:02:02 +00:00","replaced":false}
+  fleet.paused {"of":"agent","name":"heron","by":"owner"}
+{"paused":true}
+held: the commands of the schedule were refused: command 1 (kv.increment): the agent `heron` was paused by `owner` at 00:02:01 UTC; wait until it is resumed [retry_after_ms 10000]
+  schedule.fired {"schedule":"rent","tick":122000,"at":122000,"missed":0}
+  schedule.refused {"schedule":"rent","tick":122000,"code":"held"}
+  queue.pushed {"queue":"fleet","task":27,"state":"parked"}
+  queue.parked {"task":27,"question":"schedule `rent` was stopped by a pause or a budget at Thu 1970-01-01 00:02:02 +00:00; shall it make up for that and all later refusals now?"}
+  fleet.resumed {"of":"agent","name":"heron"}
+{"paused":false}
+  schedule.fired {"schedule":"rent","tick":123000,"at":123000,"missed":0}
+  kv.incremented {"key":"rents","revision":28,"value":1}
+  fleet.paused {"of":"agent","name":"heron","by":"owner"}
+{"paused":true}
+  schedule.fired {"schedule":"rent","tick":124000,"at":124000,"missed":0}
+  schedule.refused {"schedule":"rent","tick":124000,"code":"held"}
+  schedule.fired {"schedule":"rent","tick":125000,"at":125000,"missed":0}
+  schedule.refused {"schedule":"rent","tick":125000,"code":"held"}
+  fleet.resumed {"of":"agent","name":"heron"}
+{"paused":false}
+
+> owner queue.answer {"task":27,"answer":"fire now","choice":1}
+> pulse
+---
+  queue.answered {"task":27}
+  queue.finished {"task":27}
+{"state":"done"}
+  schedule.fired {"schedule":"rent","tick":122000,"at":125000,"missed":0}
+  schedule.fired {"schedule":"rent","tick":125000,"at":125000,"missed":1}
+  kv.incremented {"key":"rents","revision":29,"value":2}
+  kv.incremented {"key":"rents","revision":30,"value":3}

@@ -75,7 +75,7 @@ denied: task 100000012 is a question for people, and only a person or an admin m
 
 # The time of a space does not follow the clock after the restore of a very old backup.
 > restart
-> node space.repair {"what":"restored a backup","lost":true,"clock":5000000000}
+> node space.repair {"what":"restored a backup","lost":true,"clock":4999999865}
 > ask schedule.show {"schedule":"pay","count":1}
 ---
   space.epoch_opened {"epoch":3,"kept":0,"voided":0}

@@ -20,12 +20,7 @@
   agent.met {"agent":"heron","id":4}
   schedule.set {"schedule":"pay","agent":"heron","next":2678400000}
 {"state":"running","next":2678400000,"next_local":"Sun 1970-02-01 00:00:00 +00:00","replaced":false}
-  agent.met {"agent":"wren","id":6}
-  schedule.called {"schedule":"pay","agent":"wren"}
-{"next":2678400000}
-  schedule.refused {"schedule":"pay","tick":0,"code":"invalid"}
-  queue.pushed {"queue":"fleet","task":8,"state":"parked"}
-  queue.parked {"task":8,"question":"schedule `pay` was fired outside of its times and was refused as invalid at Thu 1970-01-01 00:00:01 +00:00; shall it fire once as `heron` now?"}
+invalid: the commands of the schedule were refused: command 1 (ledger.transfer): `wren` is your own account; name another one
   schedule.called {"schedule":"pay","agent":"heron"}
 {"next":2678400000}
   ledger.transferred {"ledger":"c","from":"heron","to":"wren","amount":30}
@@ -35,12 +30,13 @@
   schedule.set {"schedule":"release","agent":"owner","next":31536000000}
 {"state":"running","next":31536000000,"next_local":"Fri 1971-01-01 00:00:00 +00:00","replaced":false}
 {}
+  agent.met {"agent":"wren","id":8}
   schedule.called {"schedule":"release","agent":"wren"}
 {"next":31536000000}
-  queue.parked {"task":11,"question":"`wren` pushed this task to `deploy`; may it be carried out?"}
-  queue.pushed {"queue":"deploy","task":11,"state":"parked"}
-  agent.met {"agent":"helper","id":12}
+  queue.parked {"task":9,"question":"`wren` pushed this task to `deploy`; may it be carried out?"}
+  queue.pushed {"queue":"deploy","task":9,"state":"parked"}
+  agent.met {"agent":"helper","id":10}
   schedule.called {"schedule":"release","agent":"helper"}
 {"next":31536000000}
-  queue.parked {"task":13,"question":"`helper` pushed this task to `deploy`; may it be carried out?"}
-  queue.pushed {"queue":"deploy","task":13,"state":"parked"}
+  queue.parked {"task":11,"question":"`helper` pushed this task to `deploy`; may it be carried out?"}
+  queue.pushed {"queue":"deploy","task":11,"state":"parked"}

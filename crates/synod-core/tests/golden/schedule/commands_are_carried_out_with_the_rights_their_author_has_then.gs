@@ -17,7 +17,7 @@ denied: command 1 (kv.increment): `blue` has no access to `red`: its rights are 
   schedule.fired {"schedule":"blue-s","tick":2000,"at":2000,"missed":0}
   schedule.refused {"schedule":"blue-s","tick":2000,"code":"denied"}
   queue.pushed {"queue":"fleet","task":5,"state":"parked"}
-  queue.parked {"task":5,"question":"schedule `blue-s` was refused as denied at Thu 1970-01-01 00:00:02 +00:00; shall it make up for the refused firings now?"}
+  queue.parked {"task":5,"question":"schedule `blue-s` was refused as denied at Thu 1970-01-01 00:00:02 +00:00; shall it make up for that and all later refusals now?"}
 
 > owner space.revoke {"principal":"blue"}
 > time +1000

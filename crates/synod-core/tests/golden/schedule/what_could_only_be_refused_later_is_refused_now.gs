@@ -14,9 +14,4 @@ denied: command 1 (queue.push): `build` has no access to `release`: its rights a
 {"state":"running","next":3601000,"next_local":"Thu 1970-01-01 01:00:01 +00:00","replaced":false}
   space.granted {"principal":"build","role":"agent"}
 {}
-  agent.met {"agent":"heron","id":4}
-  schedule.called {"schedule":"build-s","agent":"heron"}
-{"next":3601000}
-  schedule.refused {"schedule":"build-s","tick":0,"code":"denied"}
-  queue.pushed {"queue":"fleet","task":6,"state":"parked"}
-  queue.parked {"task":6,"question":"schedule `build-s` was fired outside of its times and was refused as denied at Thu 1970-01-01 00:00:01 +00:00; shall it fire once as `build-1` now?"}
+denied: the commands of the schedule were refused: command 1 (queue.push): `build` has no access to `build-q`: its rights are limited to other-

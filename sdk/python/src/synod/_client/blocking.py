@@ -114,6 +114,17 @@ class Client:
         self._set_agent(agent or os.environ.get("SYNOD_AGENT"))
         self._follows_spans = not traceparent
         self._is_space_named = bool(space or os.environ.get("SYNOD_SPACE"))
+        self._holder = None if url or data else os.environ.get("SYNOD_HOLDER")
+        """In a program of `synod work`: the space and the agent of its task, as `SPACE/NAME`."""
+
+    def _sender(self, path: str) -> str | None:
+        """Return the task whose labels and budgets pass to what a request pushes, if its commands do not name one."""
+        if self._parent is not None:
+            return str(self._parent) if self._parent == self._task and path in _PUSHES_INSIDE else None
+        if self._holder and (path in _PUSHES_INSIDE or path.startswith("queue/push")):
+            is_holder = self._holder == f"{self.space_name}/{(self.agent_name or '').partition('@')[0]}"
+            return os.environ.get("SYNOD_TASK") if is_holder else None
+        return None
 
     def _set_space(self, name: str) -> None:
         self.space_name = name
@@ -272,8 +283,8 @@ class Client:
         headers: dict[str, Any] = {**self._headers, "idempotency-key": (self._key or os.urandom(16).hex()).encode()}
         if self._key and self._task is not None:
             headers["synod-task"] = str(self._task)
-        if path in _PUSHES_INSIDE and self._parent is not None and self._parent == self._task:
-            headers["synod-parent"] = str(self._parent)
+        if sender := self._sender(path):
+            headers["synod-parent"] = sender
         if path in _trace.PUSHES:
             headers.update(trace or self._trace_context())
         elif self._follows_spans and (span := _trace.active()):

@@ -316,7 +316,7 @@ class Schedule(Handle):
         self,
         schedule: str,
     ) -> FireReply:
-        """Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you.
+        """Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. If they are refused, so is this command, unless a condition among them is not met.
 
         Use it to test a schedule or to repeat a run; `schedule.show` returns the outcome.
 
@@ -453,7 +453,7 @@ class AsyncSchedule(AsyncHandle):
         self,
         schedule: str,
     ) -> FireReply:
-        """Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. See `Schedule.fire`."""
+        """Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. If they are refused, so is this command, unless a condition among them is not met. See `Schedule.fire`."""
         return await self._call("fire", FireReply, {"schedule": schedule})
 
     async def show(

@@ -58,7 +58,7 @@ record! {
         /// Number of firings it has had.
         fired: u64,
     }
-    /// A schedule was run by hand. Its commands are carried out right after this request; see `last` in `schedule.show` for the outcome.
+    /// A schedule was run by hand. Its commands are carried out right after this request; `last` in `schedule.show` tells if a condition among them was not met.
     pub struct Fired {
         /// Time of the next planned firing, which stays the same.
         next: Option<Millis>,
@@ -114,7 +114,7 @@ verbs! {
             schedule: &'a str [1..=200],
         } -> Deleted: Reserved Write does [Destroys] on [schedule] args ["schedule"] refuses [NotFound]
             model "Use it when a schedule is no longer needed." example r#"{"schedule":"nightly"}"#,
-        /// Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you.
+        /// Fire a schedule now, without changing its planned firings. The commands run as the schedule's author if you are a person or may act as the author. Otherwise they run as you. If they are refused, so is this command, unless a condition among them is not met.
         5 fire Fire(Fire<'a>) {
             schedule: &'a str [1..=200],
         } -> Fired: Normal Write does [Runs] on [schedule] args ["schedule"] refuses [NotFound]
