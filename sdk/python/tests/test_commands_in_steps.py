@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
-from threading import Event
+from threading import Event, Thread
 from typing import Any
 
 import pytest
@@ -220,6 +220,26 @@ def test_a_push_inside_of_another_command_joins_the_run(client: Client, way: str
     client.schedule.set("letter", every_ms=86_400_000, commands=[{"queue.push": {"queue": "letters"}}])
     assert outcome(client, handle, labels=["tenant=1"]).state == "done"
     assert len(list(client.queue.list("letters", label="tenant=1"))) == 1
+
+
+def test_a_cancelled_task_with_a_label_pushes_nothing_more(client: Client) -> None:
+    refusals: Future[str] = Future()
+
+    def handle(task: Any) -> None:
+        # The worker would interrupt its own thread.
+        def push() -> None:
+            client.queue.cancel([task.id])
+            try:
+                refusals.set_result(str(own.queue.push("letters")))
+            except synod.Refusal as refusal:
+                refusals.set_result(refusal.code)
+
+        own = task.client
+        Thread(target=push).start()
+        refusals.result(30)
+
+    outcome(client, handle, labels=["tenant=1"])
+    assert refusals.result(30) == "stale"
 
 
 def test_a_program_of_synod_work_pushes_into_its_run() -> None:

@@ -138,13 +138,14 @@ impl Fold {
             }
             _ => None,
         });
+        let mut is_hidden = false;
         let tried = fired.collect::<Vec<_>>().iter().try_for_each(|due| {
             let envelope = self.runs_as(&due.told);
-            let is_hidden = confined.as_deref().is_some_and(|own| own != envelope.principal);
-            self.deferred(due, &envelope).map_err(|refusal| (refusal, is_hidden))
+            is_hidden = confined.as_deref().is_some_and(|own| own != envelope.principal);
+            self.deferred(due, &envelope)
         });
         (self.lent, self.memo.valid) = (lent, false);
-        let Some((mut refusal, is_hidden)) = tried.err().filter(|(it, _)| !schedule::is_condition(it)) else {
+        let Some(mut refusal) = tried.err().filter(|it| !schedule::is_condition(it)) else {
             return Ok(());
         };
         // The text may name things outside of the caller's rights.

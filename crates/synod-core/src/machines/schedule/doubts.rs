@@ -14,7 +14,16 @@ use crate::machines::Question;
 
 impl Doubt {
     fn of(schedule: Serial, first: Millis, ticks: Vec<Millis>) -> Doubt {
-        Doubt { schedule, first, ticks, missed: 0, refused: None, successes: 0, is_outdated: false }
+        Doubt {
+            schedule,
+            first,
+            ticks,
+            missed: 0,
+            refused: None,
+            successes: 0,
+            was_set: false,
+            was_fired: false,
+        }
     }
 
     pub(super) fn describe(&self, plan: &Plan) -> String {
@@ -36,11 +45,12 @@ impl Doubt {
             (None, 1) => "fire once".to_owned(),
             (None, count) => format!("fire {count} times"),
         };
-        match self.is_outdated {
+        let fired = if self.was_fired { "; it has since been fired by hand" } else { "" };
+        match self.was_set {
             true => format!(
-                "schedule `{name}` {what}; it was set again with other times; shall it {then} now, with its new commands?"
+                "schedule `{name}` {what}{fired}; it was set again; shall it {then} now, with its present commands?"
             ),
-            false => format!("schedule `{name}` {what}; shall it {then} now?"),
+            false => format!("schedule `{name}` {what}{fired}; shall it {then} now?"),
         }
     }
 }
@@ -166,10 +176,12 @@ impl Schedules {
         open.filter_map(|key| Some((key, self.tables.doubts.get(key)?)))
     }
 
-    /// Asks again after a schedule has got other times: its commands may now be meant for another occasion.
-    pub(super) fn ask_again(&mut self, schedule: Serial, out: &mut Out) {
-        for doubt in self.withdraw_doubts(schedule, out) {
-            self.ask(Doubt { is_outdated: true, ..doubt }, out);
+    /// Replaces the questions about a schedule that lack some news, so that no answer is given without it.
+    pub(super) fn ask_again(&mut self, schedule: Serial, news: fn(Doubt) -> Doubt, out: &mut Out) {
+        let lacks = |key: &Serial| self.tables.doubts.get(*key).is_some_and(|it| news(it.clone()) != *it);
+        let keys: Vec<Serial> = self.doubts_of(schedule).filter(lacks).collect();
+        for doubt in self.withdraw(&keys, out) {
+            self.ask(news(doubt), out);
         }
     }
 

@@ -69,6 +69,7 @@ impl Schedules {
             origin: cx.causes.and_then(|causes| causes.usual),
         });
         out.event(&FiredByHand { schedule: fire.schedule, agent: &cx.caller.name });
+        self.ask_again(key, |doubt| Doubt { was_fired: true, ..doubt }, out);
         self.carry_out(key, Millis(0), fired, cx.moment, out);
         out.reply(&Fired { next: self.state_of(key).1 })
     }

@@ -70,8 +70,10 @@ record! {
         refused: Option<Code>,
         /// How many runs of the schedule had taken effect when the last of these was refused.
         successes: u64,
-        /// Whether the schedule has got other times since.
-        is_outdated: bool,
+        /// Whether the schedule was set again since.
+        was_set: bool,
+        /// Whether it was run by hand since.
+        was_fired: bool,
     }
 }
 

@@ -51,8 +51,9 @@ impl Schedules {
         self.tables.plans.put(key, plan);
         if let Some(next) = next {
             self.begin(key, next);
-            self.ask_again(key, out);
         }
+        // The fold cannot compare payloads, so the commands may always be others.
+        self.ask_again(key, |doubt| Doubt { was_set: true, ..doubt }, out);
         let (state, next) = self.state_of(key);
         out.event(&ScheduleSet { schedule: name, agent: &cx.caller.name, next: next.unwrap_or_default() });
         let next_local = next.and_then(|next| self.local(key, next));

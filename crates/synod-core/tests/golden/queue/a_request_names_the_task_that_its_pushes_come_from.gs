@@ -113,3 +113,18 @@
 stale: task 2 is not leased to you; stop working on it
 stale: task 999 is not leased to you; stop working on it
 stale: task 4 is not leased to you; stop working on it
+
+# After a cancel by label, the program of such a task pushes nothing more. Others may still name it as the parent.
+> owl queue.cancel {"tasks":[$t1]}
+> heron parent=$t1 queue.push {"queue":"late"}
+> heron parent=$t1 queue.push {"queue":"late","parent":$t1}
+> heron parent=$t1 schedule.fire {"schedule":"s"}
+> owl queue.push {"queue":"late","parent":$t1}
+---
+  queue.cancelled {"task":2}
+{"tasks":[2],"ended":[],"left":[10,12,13],"compensating":[]}
+stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
+stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
+stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
+  queue.pushed {"queue":"late","task":26,"state":"ready"}
+{"task":26,"state":"ready","existing":false}

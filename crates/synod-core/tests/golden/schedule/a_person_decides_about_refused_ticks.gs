@@ -76,14 +76,14 @@
   queue.pushed {"queue":"each","task":14,"state":"ready"}
   queue.pushed {"queue":"each","task":15,"state":"ready"}
 
-# New times may be meant for another occasion.
+# New commands may be meant for another occasion.
 > heron schedule.set {"schedule":"one","once_at":9000000,"commands":[{"queue.push":{"queue":"other"}}]}
 > owner queue.answer {"task":11,"answer":"fire now","choice":1}
 ---
   schedule.set {"schedule":"one","agent":"heron","next":9000000}
 {"state":"running","next":9000000,"next_local":"Thu 1970-01-01 02:30:00 +00:00","replaced":true}
   queue.pushed {"queue":"fleet","task":17,"state":"parked"}
-  queue.parked {"task":17,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; it was set again with other times; shall it make up for that and all later refusals now, with its new commands?"}
+  queue.parked {"task":17,"question":"schedule `one` was stopped by a pause or a budget at Thu 1970-01-01 00:01:01 +00:00; it was set again; shall it make up for that and all later refusals now, with its present commands?"}
   queue.cancelled {"task":11}
 conflict: task 11 has no open question: it is cancelled; see `synod why 11`
 
@@ -165,3 +165,34 @@ held: the commands of the schedule were refused: command 1 (kv.increment): the a
   schedule.fired {"schedule":"rent","tick":125000,"at":125000,"missed":1}
   kv.incremented {"key":"rents","revision":29,"value":2}
   kv.incremented {"key":"rents","revision":30,"value":3}
+
+# A question learns of a firing by hand, and of the first of several sets.
+> owner fleet.pause {"agent":"heron"}
+> time +1000
+> pulse
+> owner fleet.resume {"agent":"heron"}
+> owner schedule.fire {"schedule":"rent"}
+> heron schedule.set {"schedule":"rent","every_ms":1000,"commands":[{"kv.increment":{"key":"other"}}]}
+> heron schedule.set {"schedule":"rent","every_ms":1000,"commands":[{"kv.increment":{"key":"other"}}]}
+---
+  fleet.paused {"of":"agent","name":"heron","by":"owner"}
+{"paused":true}
+  schedule.fired {"schedule":"rent","tick":126000,"at":126000,"missed":0}
+  schedule.refused {"schedule":"rent","tick":126000,"code":"held"}
+  queue.pushed {"queue":"fleet","task":32,"state":"parked"}
+  queue.parked {"task":32,"question":"schedule `rent` was stopped by a pause or a budget at Thu 1970-01-01 00:02:06 +00:00; shall it make up for that and all later refusals now?"}
+  fleet.resumed {"of":"agent","name":"heron"}
+{"paused":false}
+  schedule.called {"schedule":"rent","agent":"owner"}
+{"next":127000}
+  queue.pushed {"queue":"fleet","task":34,"state":"parked"}
+  queue.parked {"task":34,"question":"schedule `rent` was stopped by a pause or a budget at Thu 1970-01-01 00:02:06 +00:00; it has since been fired by hand; shall it make up for that and all later refusals now?"}
+  queue.cancelled {"task":32}
+  kv.incremented {"key":"rents","revision":35,"value":4}
+  schedule.set {"schedule":"rent","agent":"heron","next":127000}
+{"state":"running","next":127000,"next_local":"Thu 1970-01-01 00:02:07 +00:00","replaced":true}
+  queue.pushed {"queue":"fleet","task":37,"state":"parked"}
+  queue.parked {"task":37,"question":"schedule `rent` was stopped by a pause or a budget at Thu 1970-01-01 00:02:06 +00:00; it has since been fired by hand; it was set again; shall it make up for that and all later refusals now, with its present commands?"}
+  queue.cancelled {"task":34}
+  schedule.set {"schedule":"rent","agent":"heron","next":127000}
+{"state":"running","next":127000,"next_local":"Thu 1970-01-01 00:02:07 +00:00","replaced":true}

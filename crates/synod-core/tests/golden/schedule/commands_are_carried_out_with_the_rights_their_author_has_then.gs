@@ -38,5 +38,8 @@ denied: command 1 (kv.increment): `blue` has no access to `red`: its rights are 
   agent.met {"agent":"heron","id":6}
   schedule.set {"schedule":"blue-s","agent":"heron","next":4000}
 {"state":"running","next":4000,"next_local":"Thu 1970-01-01 00:00:04 +00:00","replaced":true}
+  queue.pushed {"queue":"fleet","task":8,"state":"parked"}
+  queue.parked {"task":8,"question":"schedule `blue-s` was refused as denied at Thu 1970-01-01 00:00:02 +00:00; it was set again; shall it make up for that and all later refusals now, with its present commands?"}
+  queue.cancelled {"task":5}
   schedule.fired {"schedule":"blue-s","tick":4000,"at":4000,"missed":0}
-  kv.incremented {"key":"blue-n","revision":7,"value":1}
+  kv.incremented {"key":"blue-n","revision":9,"value":1}

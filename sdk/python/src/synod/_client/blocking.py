@@ -39,8 +39,8 @@ if TYPE_CHECKING:
 R = TypeVar("R", bound=Record)
 Self = TypeVar("Self", bound="Client")
 
-_PUSHES_INSIDE = {"txn", "schedule/fire"}
-"""Requests whose pushes get their parent from a header."""
+_PUSHING = {"queue/push", "queue/push_all", "txn", "schedule/fire"}
+"""The requests that can push tasks."""
 _LEASES = {"agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"}
 """What the client of a task can still do after its question: keep and give back what blocks hold."""
 _ENDS = {"queue.finish", "pipeline.finish", "mail.ack", "mail.reply", "topic.ack", "auction.done"}
@@ -117,14 +117,12 @@ class Client:
         self._holder = None if url or data else os.environ.get("SYNOD_HOLDER")
         """In a program of `synod work`: the space and the agent of its task, as `SPACE/NAME`."""
 
-    def _sender(self, path: str) -> str | None:
-        """Return the task whose labels and budgets pass to what a request pushes, if its commands do not name one."""
+    def _sender(self) -> str | None:
+        """Return the task whose program sends a request: that of the running function, or of `synod work`."""
         if self._parent is not None:
-            return str(self._parent) if self._parent == self._task and path in _PUSHES_INSIDE else None
-        if self._holder and (path in _PUSHES_INSIDE or path.startswith("queue/push")):
-            is_holder = self._holder == f"{self.space_name}/{(self.agent_name or '').partition('@')[0]}"
-            return os.environ.get("SYNOD_TASK") if is_holder else None
-        return None
+            return str(self._parent) if self._parent == self._task else None
+        is_holder = self._holder == f"{self.space_name}/{(self.agent_name or '').partition('@')[0]}"
+        return os.environ.get("SYNOD_TASK") if is_holder else None
 
     def _set_space(self, name: str) -> None:
         self.space_name = name
@@ -283,7 +281,7 @@ class Client:
         headers: dict[str, Any] = {**self._headers, "idempotency-key": (self._key or os.urandom(16).hex()).encode()}
         if self._key and self._task is not None:
             headers["synod-task"] = str(self._task)
-        if sender := self._sender(path):
+        if path in _PUSHING and (sender := self._sender()):
             headers["synod-parent"] = sender
         if path in _trace.PUSHES:
             headers.update(trace or self._trace_context())
