@@ -1,11 +1,13 @@
 """Judges commands inside of steps: after a step has run twice, each effect exists once, or the task has failed."""
 
 import asyncio
+import os
 import subprocess
 import sys
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
+from pathlib import Path
 from threading import Event, Thread
 from typing import Any
 
@@ -248,7 +250,8 @@ def test_a_program_of_synod_work_pushes_into_its_run() -> None:
         node.client.queue.push("q", labels=["tenant=1"], attempts_max=1)
         node.client.queue.push("other", labels=["tenant=2"])
         work = [synod.testing.program(), "work", "q", "--drain", "--", sys.executable, "-c", code]
-        subprocess.run(work, check=True, cwd=node.data)
+        env = {**os.environ, "PYTHONPATH": str(Path(synod.__file__).parents[1])}
+        subprocess.run(work, check=True, cwd=node.data, env=env)
         assert len(list(node.client.queue.list("letters", label="tenant=1"))) == 1
 
 
