@@ -17,7 +17,7 @@ events! {
         /// A schedule fired: its commands are carried out in the same entry.
         2 "fired" Ticked<'a> {
             schedule: &'a str,
-            /// Planned time of the firing, different for every firing of the schedule, unless a refused one is made up for.
+            /// Planned time of the firing. It occurs twice only if a person repeats a refused firing.
             tick: Millis,
             /// Actual time of the firing.
             at: Millis,
