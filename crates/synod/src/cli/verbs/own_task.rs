@@ -10,7 +10,7 @@ use crate::cli::{grammar, show};
 use clap::ArgMatches;
 use std::env::var;
 use synod_client::Space;
-use synod_client::verbs::queue::full::Show;
+use synod_client::verbs::queue::full::{Show, ShowReply};
 
 /// The space of the task, if the command acts under the name of its worker.
 fn space_of_holder(place: &Place) -> Option<String> {
@@ -19,15 +19,15 @@ fn space_of_holder(place: &Place) -> Option<String> {
     (place.agent.as_deref()?.split('@').next() == Some(name)).then(|| space.to_owned())
 }
 
-/// The task of the program; `None` if the command is for another space or agent.
-async fn task(place: &Place, space: &Space) -> Result<Option<u64>, Failure> {
-    let is_own = space_of_holder(place).as_ref() == Some(&place.space);
-    let task = var("SYNOD_TASK").ok().and_then(|it| it.parse().ok()).filter(|_| is_own);
+/// The task of the program; `None` if the command is for another space.
+async fn task(place: &Place, space: &Space) -> Result<Option<ShowReply>, Failure> {
+    let is_here = var("SYNOD_HOLDER").is_ok_and(|it| it.split('/').next() == Some(&place.space));
+    let task = var("SYNOD_TASK").ok().and_then(|it| it.parse().ok()).filter(|_| is_here);
     let (Some(task), Ok(queue)) = (task, var("SYNOD_QUEUE")) else { return Ok(None) };
     // On another node, the space may have the same name.
     match space.send(&Show { task }).await {
         Err(error) if error.is("not_found") || error.is("denied") => Ok(None),
-        shown => Ok((shown?.queue == queue).then_some(task)),
+        shown => Ok(Some(shown?).filter(|shown| shown.queue == queue)),
     }
 }
 
@@ -47,7 +47,13 @@ fn depends_on_worker(place: &Place, matches: &ArgMatches) -> bool {
 pub async fn space(place: &Place, command: &str, matches: &ArgMatches) -> Result<Space, Failure> {
     let (space, has_key) = (place.space()?, has_step_key(matches));
     let pushes = matches!(command, "queue.push" | "queue.push_all" | "space.txn" | "schedule.fire");
-    let own = if has_key || pushes { task(place, &space).await? } else { None };
+    let is_holder = space_of_holder(place).is_some();
+    let own = if is_holder && (has_key || pushes) { task(place, &space).await? } else { None };
+    let own = own.map(|shown| shown.task);
+    if pushes && !is_holder && !matches.try_contains_id("parent").unwrap_or(false) {
+        // A warning must not keep the command from being sent.
+        task(place, &space).await.ok().flatten().inspect(warn_of_new_run);
+    }
     if let Some(own) = own.filter(|_| has_key) {
         return Ok(space.with_parent(own).with_keys_of(own));
     }
@@ -59,6 +65,15 @@ pub async fn space(place: &Place, command: &str, matches: &ArgMatches) -> Result
         show::note(risk);
     }
     Ok(own.map(|own| space.with_parent(own)).unwrap_or(space))
+}
+
+fn warn_of_new_run(task: &ShowReply) {
+    if var("SYNOD_LIMITED").is_ok() || !task.labels.is_empty() || task.account.is_some() {
+        show::note(format!(
+            "a task that is pushed under another name lacks the labels, account and budgets of task {}; to keep them, give it $SYNOD_TASK as its parent (--parent)",
+            task.task
+        ));
+    }
 }
 
 /// Refuses the key of a step for a hash table, which knows no tasks.

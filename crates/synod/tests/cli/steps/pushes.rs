@@ -159,3 +159,46 @@ fn in_rust_the_key_of_a_step_is_used_once_by_all_workers_and_pushes_join_the_run
     assert_eq!((listed(&house, "letters").len(), listed(&house, "letters --label tenant=1").len()), (2, 2));
     assert_eq!(["once", "each"].map(|key| house.ask(&format!("kv get {key}"))["value"].take()), [1, 2]);
 }
+
+#[test]
+fn a_push_under_another_name_warns_if_it_leaves_a_run() {
+    for (terms, warnings) in
+        [("--labels tenant=1", 1), ("--account ada", 1), ("--budget 1", 1), ("--priority 1", 0)]
+    {
+        let house = House::open();
+        let task = house.ask(&format!("queue push q top {terms}"))["task"].clone();
+        let script = "synod queue push alone --as magpie 2> said
+            synod queue push letters --as magpie --request-key k --parent $SYNOD_TASK 2>> said
+            synod queue push alone --as magpie --space elsewhere 2>> said";
+        drain(&house, script);
+        assert_eq!(house.lines("said").concat().matches("under another name").count(), warnings, "{terms}");
+        let parent = |queue: &str| {
+            house.ask(&format!("queue show {}", listed(&house, queue)[0]["task"]))["parent"].take()
+        };
+        assert_eq!(["alone", "letters"].map(parent), [Value::Null, task], "{terms}");
+    }
+}
+
+#[test]
+fn in_rust_the_next_worker_does_not_get_the_lock_of_the_one_before() {
+    let house = House::open();
+    push(&house);
+    for name in ["heron", "magpie"] {
+        let worker = &house.space().agent(name);
+        let acquire = |step: synod_client::RunningStep| async move {
+            let lock = r#"{"names":["door"]}"#;
+            let got = worker.request("lock", "acquire").body(lock).key(Some(&step.key().await?)).send().await;
+            assert_eq!(got.is_err_and(|error| error.is("held")), name == "magpie");
+            Err::<(), _>(Failure::new("lost"))
+        };
+        block(async {
+            let claimed = worker.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            worker
+                .queue()
+                .run(claimed, |run: Run| async move { run.step("lock", acquire).await })
+                .await
+                .unwrap();
+        });
+    }
+    assert_eq!(house.ask("queue list q")["tasks"][0]["attempts"], 2);
+}
