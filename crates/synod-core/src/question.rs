@@ -23,6 +23,8 @@ choice! {
         Price = "price",
         /// Whether a schedule makes up for firings that were refused, or may have taken place before a restore.
         Firing = "firing",
+        /// Whether the tasks may run that restored tasks lead to.
+        Restore = "restore",
     }
 }
 
@@ -61,6 +63,7 @@ impl Matter {
         match self {
             Matter::Price => ["go on for a day without counting its cost", "no more"],
             Matter::Firing => ["fire now", "skip"],
+            Matter::Restore => ["run them", "cancel them"],
             _ => shared::Matter::ALL[self as usize].options(),
         }
     }

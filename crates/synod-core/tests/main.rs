@@ -32,6 +32,7 @@ mod properties;
 mod rates;
 mod reference;
 mod refusals;
+mod restored;
 mod retention;
 mod rights;
 mod schedules;

@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 30;
+pub const NEWEST: u16 = 31;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -334,5 +334,15 @@ impl Rules {
     /// The caller of a firing by hand gets the refusal of its commands.
     pub fn doubts_firings(self) -> bool {
         self.0 >= 30
+    }
+
+    /// After a restore, the tasks that older ones push or spawn wait for a person.
+    pub fn holds_repeats(self) -> bool {
+        self.0 >= 31
+    }
+
+    /// A conflict among the commands of a schedule is an unmet condition only if it is about a revision.
+    pub fn tells_conflicts_from_conditions(self) -> bool {
+        self.0 >= 31
     }
 }

@@ -617,7 +617,7 @@ export interface QueueShowReply {
   asked_by?: string;
   done_by?: string;
   released?: number;
-  matter?: "task" | "command" | "family" | "pushes" | "budget" | "price" | "firing";
+  matter?: "task" | "command" | "family" | "pushes" | "budget" | "price" | "firing" | "restore";
   subject?: string;
   parent?: number;
   trace?: string;

@@ -145,7 +145,7 @@ impl Fold {
             self.deferred(due, &envelope)
         });
         (self.lent, self.memo.valid) = (lent, false);
-        let Some(mut refusal) = tried.err().filter(|it| !schedule::is_condition(it)) else {
+        let Some(mut refusal) = tried.err().filter(|it| !schedule::is_condition(it, self.settings())) else {
             return Ok(());
         };
         // The text may name things outside of the caller's rights.

@@ -129,8 +129,8 @@ impl Fold {
         }
         if repair.lost {
             // Another restore, also of another backup, must not give out the same numbers.
-            (0..repair.clock.map_or(0, |clock| clock.0 % RESTORE_BLOCKS))
-                .for_each(|_| self.out.skip_serials());
+            let clock = repair.clock.filter(|_| self.settings().rules().doubts_firings());
+            (0..clock.map_or(0, |clock| clock.0 % RESTORE_BLOCKS)).for_each(|_| self.out.skip_serials());
             self.out.react(Reaction::RequestsLost { until: repair.clock.unwrap_or_default().max(self.time) });
         }
         self.out.event(&verbs::Repaired { what: repair.what });

@@ -46,6 +46,7 @@ mod pace;
 mod payers;
 mod presence;
 mod push;
+mod restored;
 mod rows;
 mod run;
 mod share;
@@ -317,6 +318,11 @@ tables! {
         lingering: Table<rows::Lingering>,
         /// When they free them at the latest.
         linger_ends: Timers,
+    } later {
+        /// The tasks below this number are from before a restore; 0 once a person has let them lead to others.
+        restored_below: Cell<u64>,
+        /// The tasks that they have led to until then.
+        repeats: Ordered<Serial>,
     }
 }
 
@@ -419,7 +425,11 @@ impl Hooks for Queues {
             Reaction::RequestsLost { .. } if settings.rules().keeps_cancels() => {
                 out.skip_serials();
                 self.skip_numbers(settings.rules());
+                if settings.rules().holds_repeats() {
+                    self.note_restore(out);
+                }
             }
+            Reaction::Unasked { matter: super::Matter::Restore, .. } => self.ask_about_repeats(out),
             Reaction::SessionEnded { agent, session, .. } => {
                 for task in self.held_by(*agent) {
                     if self.tables.leases.get(task).is_some_and(|lease| lease.session == Some(*session)) {
@@ -521,6 +531,7 @@ impl Hooks for Queues {
         self.check_tasks();
         self.check_lines();
         self.check_origins();
+        self.check_repeats();
         self.check_limits();
         self.check_runs();
         self.check_calls();

@@ -1,7 +1,7 @@
 //! Backups of a running node: they have every acknowledged write and no redacted payload, and a client that is ahead of a restored node gets an error.
 
 use crate::common::child::Tested;
-use crate::common::child::{Running, Said};
+use crate::common::child::{Running, Said, search_path};
 use crate::common::{block, file_holds, files};
 use crate::house::{House, until};
 use serde_json::{Value, json};
@@ -57,6 +57,35 @@ fn the_answer_to_a_lost_question_fits_no_new_one() {
     let answer = |id: &str| house.run(&["queue", "answer", &task, "yes", "--question-id", id]);
     assert!(answer(&lost).err.contains("was answered, withdrawn or has timed out"));
     assert_eq!(answer(&new).exit, 0);
+}
+
+#[test]
+fn a_task_that_is_pushed_again_after_a_restore_does_not_pay_again_by_itself() {
+    let (house, copy) = (House::open(), House::empty());
+    let (dir, paid) = (copy.path().join("backup"), copy.path().join("paid"));
+    let work = |house: &House| {
+        let pay = format!("cat >> {}", paid.display());
+        for (queue, script) in [("orders", r#"synod queue push pay "$(cat)""#), ("pay", &pay)] {
+            let mut command = house.command(&["work", queue, "--drain", "--raw", "--", "sh", "-c", script]);
+            assert!(command.env("PATH", search_path()).output().unwrap().status.success());
+        }
+        std::fs::read_to_string(&paid).unwrap().replace('\n', "")
+    };
+    house.ask("queue push orders a");
+    house.ask("queue push late b");
+    house.json(&["backup", dir.to_str().unwrap()]);
+    assert_eq!(work(&house), "a");
+
+    let house = restored(&dir);
+    house.ask("queue claim late --as heron");
+    house.ask("queue push pay b --as heron");
+    assert_eq!(work(&house), "a");
+    let question = house.ask("queue list fleet --state parked")["tasks"][0]["task"].to_string();
+    let again = house.ask("queue list pay --state waiting --newest")["tasks"][0]["task"].to_string();
+    assert!(house.run(&["why", &question]).out.contains(&again));
+    house.ask(&format!("queue cancel {again}"));
+    house.json(&["answer", &question, "run them"]);
+    assert_eq!(work(&house), "ab");
 }
 
 #[test]

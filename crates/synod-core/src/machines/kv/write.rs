@@ -40,22 +40,24 @@ impl Keys {
         let key = increment.key;
         self.check_key(cx, key)?;
         let old = self.expire_if_due(key, cx.now(), out);
-        let before = match old.map(|id| (id, self.value(id))) {
+        // A schedule would take a conflict with a revision for an unmet condition.
+        let shown = old.filter(|_| !(cx.deferred && cx.settings.rules().tells_conflicts_from_conditions()));
+        let refuse = |text: String| match shown {
+            Some(id) => Err(self.with_current(id, conflict(text))),
+            None => Err(conflict(text)),
+        };
+        let before = match old.map(|id| self.value(id)) {
             None => 0,
-            Some((_, Stored::Number(n))) => n,
-            Some((id, Stored::Body(_))) => {
-                return Err(self.with_current(
-                    id,
-                    conflict(format!("`{key}` is not a whole number; `put` a whole number first")),
-                ));
+            Some(Stored::Number(n)) => n,
+            Some(Stored::Body(_)) => {
+                return refuse(format!("`{key}` is not a whole number; `put` a whole number first"));
             }
         };
         let by = increment.by.unwrap_or(1);
         let Some(value) = before.checked_add(by).filter(|n| n.unsigned_abs() <= NUMBER_MAX) else {
-            let refusal = conflict(format!(
+            return refuse(format!(
                 "`{key}` is {before}; adding {by} leaves the range of ±2^53; `put` a smaller number first"
             ));
-            return Err(old.map_or(refusal.clone(), |id| self.with_current(id, refusal)));
         };
         let id = self.write(cx, key, old, &Value::Number(value), out)?;
         let revision = self.revision(id);

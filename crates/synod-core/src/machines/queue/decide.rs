@@ -156,10 +156,11 @@ impl Queues {
             }
             Matter::Family if yes => self.extend_family(Serial(subject.parse().unwrap_or(0))),
             Matter::Pushes if yes => self.free_pusher(&subject, cx.now()),
+            Matter::Restore => self.decide_repeats(yes, cx, out),
             _ => {}
         }
-        // A no holds until its limit is lifted; a pause has to be ended first, and a firing is asked about only once.
-        if yes || matches!(matter, Matter::Pushes | Matter::Firing) {
+        // A no holds until its limit is lifted; a pause has to be ended first, and the other two concern only what has happened.
+        if yes || matches!(matter, Matter::Pushes | Matter::Firing | Matter::Restore) {
             self.tables.decisions.del(&(matter as u32, subject.clone()));
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);

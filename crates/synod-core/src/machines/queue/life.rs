@@ -12,7 +12,8 @@ impl Queues {
     /// Adds a new task and makes it ready if nothing delays it.
     pub(super) fn enter(&mut self, task: Serial, row: TaskRow, now: Millis, out: &mut Out) -> State {
         // Most tasks have nothing to wait for and never enter the list of waiting ones.
-        if row.at <= now && !self.tables.extras.has(task) && !self.is_held_back(task) {
+        let is_held = || self.is_held_back(task) || self.tables.repeats.has(task);
+        if row.at <= now && !self.tables.extras.has(task) && !is_held() {
             self.tables.ready.put(Place::new(row.queue, row.capability, row.rank(task)));
             self.touch(row.queue, row.capability);
             self.tables.tasks.put(task, TaskRow { state: State::Ready, ..row });
@@ -34,7 +35,7 @@ impl Queues {
     /// Makes a waiting task ready if its dependencies are done, its delay is over and its concurrency key has a free slot.
     pub(super) fn advance(&mut self, task: Serial, now: Millis, out: &mut Out) -> State {
         let Some(row) = self.tables.tasks.get(task).copied() else { return State::Waiting };
-        if self.stays_suspended(task, now) {
+        if self.tables.repeats.has(task) || self.stays_suspended(task, now) {
             return State::Waiting;
         }
         let extra = self.tables.extras.get(task);
@@ -103,6 +104,7 @@ impl Queues {
             tally.kept -= from.ended() as u64;
         });
         if from.ended() != to.ended() {
+            self.tables.repeats.del(task);
             self.count_open(task, if to.ended() { -1 } else { 1 });
             if to.ended() && !self.tables.spent.is_empty() {
                 // The question about its budget may be needless now.

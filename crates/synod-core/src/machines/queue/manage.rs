@@ -176,6 +176,11 @@ impl Queues {
                         "task {task} was a question about a schedule; fire that with `synod schedule fire`"
                     )));
                 }
+                Some(Matter::Restore) => {
+                    return Err(refusal::conflict(format!(
+                        "task {task} was a question after a restore; see `synod inbox`, or retry the tasks that it has cancelled"
+                    )));
+                }
                 Some(_) => {
                     return Err(refusal::conflict(format!(
                         "task {task} was a question about a limit; it is asked again when the limit is reached again"

@@ -69,6 +69,7 @@ impl Queues {
         if let Some(agent) = self.beginner(task).filter(|_| row.state != State::Leased) {
             say(format!("`{agent}` began it, and is first in line for it while it waits for work"));
         }
+        self.why_repeat(task, &mut say);
         self.why_unpaid(view, task, &mut say);
         self.why_run(task, &mut say);
         if view.settings.rules().numbers_outcomes() {

@@ -55,10 +55,14 @@ impl Doubt {
     }
 }
 
-/// Whether a refusal is the outcome of a condition among the commands, such as `kv.check` or a lock.
-pub(crate) fn is_condition(refusal: &Refusal) -> bool {
+/// Whether a refusal is the outcome of a condition among the commands: a revision, a fence or a lock.
+pub(crate) fn is_condition(refusal: &Refusal, settings: &Settings) -> bool {
     match refusal.code {
-        Code::Conflict | Code::Stale => true,
+        Code::Conflict => {
+            let is_compared = refusal.revision.is_some() || refusal.number.is_some();
+            is_compared || !settings.rules().tells_conflicts_from_conditions()
+        }
+        Code::Stale => true,
         Code::Held => refusal.holder.is_some(),
         _ => false,
     }
@@ -114,7 +118,7 @@ impl Schedules {
         else {
             return;
         };
-        if tick.0 == 0 || plan.missed == Missed::Skip || is_condition(refusal) {
+        if tick.0 == 0 || plan.missed == Missed::Skip || is_condition(refusal, settings) {
             return;
         }
         let successes = run.fired.saturating_sub(run.refused + run.under_way.len() as u64);
