@@ -25,4 +25,6 @@ pub(crate) struct Causes {
     pub ended: Vec<Origin>,
     /// The task whose program has sent the request, if that names one.
     pub named: Option<Serial>,
+    /// The task that has fired the schedule, if it may repeat what it has done before a restore.
+    pub repeating: Option<Serial>,
 }

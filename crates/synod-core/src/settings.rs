@@ -341,10 +341,12 @@ settings! {
     retain_task_bodies = 0, 0, 1, before 1;
     /// In a council, 1: only an owner changes the names below its own, and deletes or cancels what it has made.
     council_ownership = 1, 0, 1, before 0;
+    /// 1: after a restore, the tasks that older ones push wait for a person. 0: they run, also if they have run in the lost data.
+    hold_after_restore = 1, 0, 1;
 }
 
 /// Each version that has added settings, and how many there are under it.
-const COUNTS: [(u16, usize); 6] = [(1, 96), (2, 107), (11, 109), (14, 112), (16, 114), (18, 115)];
+const COUNTS: [(u16, usize); 7] = [(1, 96), (2, 107), (11, 109), (14, 112), (16, 114), (18, 115), (31, 116)];
 const _: () = assert!(COUNTS[COUNTS.len() - 1].1 == ALL.len(), "a new setting needs a new fold version");
 
 /// The descriptions of version 1, a line for each setting.

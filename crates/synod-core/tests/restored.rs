@@ -1,4 +1,4 @@
-//! After a restore, no task that an older one leads to is handed out before a person has said yes, and no other task waits.
+//! After a restore, a spawned task has the keys of the lost one. A task that an older one pushes waits for a person, and no other does.
 
 use crate::common::play::{elements, games, number};
 use crate::common::{OWNER, Who, World, node};
@@ -6,6 +6,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use synod_core::machines::space::{Command, Repair};
+use synod_core::refusal::Code;
 
 /// The ways in which the holder of a task can add one.
 #[derive(Clone, Copy, Debug)]
@@ -17,6 +18,7 @@ enum Way {
     Batch,
     Delayed,
     Schedule,
+    NamedSchedule,
     Finish,
 }
 
@@ -37,12 +39,16 @@ enum Action {
 
 #[derive(Default)]
 struct Model {
-    /// The ready tasks of the queue `work`, and whether they are from before a restore without a yes.
+    /// The ready tasks of the queue `work`, and whether they are from before a restore.
     work: BTreeMap<u64, bool>,
     held: BTreeSet<u64>,
     free: BTreeSet<u64>,
     cancelled: BTreeSet<u64>,
     is_asked: bool,
+}
+
+fn restore(world: &mut World) {
+    world.entry(&[node(&Command::Repair(Repair { what: "restored", token: None, lost: true, clock: None }))]);
 }
 
 fn listed(world: &World, queue: &str, state: &str) -> BTreeSet<u64> {
@@ -68,11 +74,11 @@ fn lead(world: &mut World, way: Way) -> (u64, u64) {
         Way::Header | Way::Unnamed => ("queue.push", push),
         Way::Batch => ("queue.push_all", json!({"queue": "mail", "tasks": [{}]})),
         Way::Delayed => ("queue.push", json!({"queue": "mail", "delay_ms": 5, "unique": task.to_string()})),
-        Way::Schedule => ("schedule.fire", json!({"schedule": "mail"})),
+        Way::Schedule | Way::NamedSchedule => ("schedule.fire", json!({"schedule": "mail"})),
         Way::Finish => ("space.txn", json!({"commands": [{"queue.finish": finish}, {"queue.push": push}]})),
     };
     let who = match way {
-        Way::Header => Who { parent: Some(task), ..Who::agent("wren") },
+        Way::Header | Way::NamedSchedule => Who { parent: Some(task), ..Who::agent("wren") },
         _ => Who::agent("heron"),
     };
     world.call(who, name, fields).expect("the push is accepted");
@@ -97,8 +103,9 @@ impl Model {
                 }
                 let (source, task) = lead(world, way);
                 let is_restored = self.work.remove(&source).expect("a ready task");
-                if is_restored { &mut self.held } else { &mut self.free }.insert(task);
-                self.is_asked |= is_restored;
+                let is_held = is_restored && !matches!(way, Way::Spawn);
+                if is_held { &mut self.held } else { &mut self.free }.insert(task);
+                self.is_asked |= is_held;
             }
             Action::Push => {
                 self.free.insert(number(&world.run_as(OWNER, "queue.push", r#"{"queue":"mail"}"#)["task"]));
@@ -108,7 +115,6 @@ impl Model {
                 let choice = if yes { 1 } else { 2 };
                 world.run_as(OWNER, "queue.answer", json!({"task": task, "answer": 0, "choice": choice}));
                 if yes { &mut self.free } else { &mut self.cancelled }.append(&mut self.held);
-                self.work.values_mut().for_each(|is_restored| *is_restored &= !yes);
                 self.is_asked = false;
             }
             Action::CancelQuestion => {
@@ -128,8 +134,7 @@ impl Model {
                 self.free.insert(task);
             }
             Action::Restore => {
-                let repair = Repair { what: "restored", token: None, lost: true, clock: None };
-                world.entry(&[node(&Command::Repair(repair))]);
+                restore(world);
                 self.work.values_mut().for_each(|is_restored| *is_restored = true);
             }
         }
@@ -138,7 +143,17 @@ impl Model {
 
 fn actions() -> impl Strategy<Value = Action> {
     use Way::*;
-    let way = prop::sample::select(vec![Spawn, Field, Header, Unnamed, Batch, Delayed, Schedule, Finish]);
+    let way = prop::sample::select(vec![
+        Spawn,
+        Field,
+        Header,
+        Unnamed,
+        Batch,
+        Delayed,
+        Schedule,
+        NamedSchedule,
+        Finish,
+    ]);
     prop_oneof![
         8 => (prop::bool::weighted(0.7), way).prop_map(|(is_old, way)| Action::Lead { is_old, way }),
         2 => any::<bool>().prop_map(Action::Answer),
@@ -151,7 +166,7 @@ proptest! {
     #![proptest_config(games(100))]
 
     #[test]
-    fn what_a_restored_task_leads_to_waits_for_a_person(actions in prop::collection::vec(actions(), 1..30)) {
+    fn what_a_restored_task_pushes_waits_for_a_person(actions in prop::collection::vec(actions(), 1..30)) {
         let (mut world, mut model) = (World::new(), Model::default());
         let commands = json!([{"queue.push": {"queue": "mail"}}]);
         world.run_as("heron", "schedule.set", json!({"schedule": "mail", "every_ms": 9_000_000, "commands": commands}));
@@ -168,5 +183,94 @@ proptest! {
             prop_assert_eq!(question(&world).is_some(), model.is_asked, "{:?}", action);
         }
         world.check_replay();
+    }
+}
+
+fn claim(world: &mut World, queue: &str) -> Value {
+    world.run_as(queue, "queue.claim", json!({"queue": queue}))["tasks"][0].take()
+}
+
+/// Spawns a child in the step `s`, and claims it.
+fn spawn(world: &mut World, parent: &Value, queue: &str, occurrence: u64) -> Value {
+    let agent = world.asked("queue.show", json!({"task": parent["task"]}))["queue"].take();
+    let push = json!({"queue": queue, "parent": parent["task"], "fence": parent["fence"], "step": "s", "occurrence": occurrence});
+    world.run_as(agent.as_str().expect("a name"), "queue.push", push);
+    claim(world, queue)
+}
+
+#[test]
+fn children_have_the_same_keys_after_a_restore_and_new_ones_after_a_restart() {
+    let [lost, restored] = [false, true].map(|is_restored| {
+        let mut world = World::new();
+        world.run_as(OWNER, "queue.push", r#"{"queue":"top"}"#);
+        if is_restored {
+            restore(&mut world);
+        }
+        let mut bases = Vec::new();
+        for _ in 0..3 {
+            let top = claim(&mut world, "top");
+            // Parallel branches may spawn in another order.
+            for occurrence in if is_restored { [2, 1] } else { [1, 2] } {
+                let child = spawn(&mut world, &top, "child", occurrence);
+                let leaf = spawn(&mut world, &child, "leaf", 1);
+                for (agent, it) in [("leaf", leaf), ("child", child)] {
+                    bases.push(it["key_base"].as_str().expect("a base").to_owned());
+                    world.run_as(agent, "queue.finish", json!({"task": it["task"], "fence": it["fence"]}));
+                }
+            }
+            world.run_as("top", "queue.restart", json!({"task": top["task"], "fence": top["fence"]}));
+            world.save_load();
+        }
+        BTreeSet::from_iter(bases)
+    });
+    assert_eq!((lost.len(), &lost), (12, &restored));
+}
+
+#[test]
+fn a_source_is_asked_about_until_one_of_its_pushes_was_not_done() {
+    let mut world = World::new();
+    world.run_as(OWNER, "queue.push", r#"{"queue":"top"}"#);
+    restore(&mut world);
+    let top = claim(&mut world, "top");
+    spawn(&mut world, &top, "child", 1);
+    let push = |world: &mut World, agent: &str| world.run_as(agent, "queue.push", r#"{"queue":"mail"}"#);
+    let allow = |world: &mut World| {
+        world.run_as(OWNER, "queue.answer", json!({"task": question(world), "answer": 0, "choice": 1}));
+    };
+    let done = push(&mut world, "top");
+    world.run_as(OWNER, "queue.cancel", json!({"tasks": [done["task"]]}));
+    allow(&mut world);
+    assert_eq!(push(&mut world, "top")["state"], "waiting");
+    allow(&mut world);
+    assert_eq!(["top", "child"].map(|agent| push(&mut world, agent)["state"].take()), ["ready", "waiting"]);
+    restore(&mut world);
+    claim(&mut world, "top");
+    assert_eq!(push(&mut world, "top")["state"], "waiting");
+    world.set("hold_after_restore", 0);
+    assert_eq!(push(&mut world, "top")["state"], "ready");
+}
+
+#[test]
+fn a_worker_that_outlives_a_restore_records_no_step_after_lost_ones() {
+    for (has_step, has_session) in [(false, false), (true, false), (false, true)] {
+        let mut world = World::new();
+        world.run_as(OWNER, "queue.push", r#"{"queue":"q","attempts_max":1}"#);
+        let session = world.run_as("heron", "agent.join", "{}")["session"].take();
+        let heron = &format!("heron@{session}");
+        let claim = json!({"queue": "q", "session": has_session});
+        let held = world.run_as(heron, "queue.claim", &claim)["tasks"][0].take();
+        let lease = json!({"task": held["task"], "fence": held["fence"]});
+        let step =
+            |lease: &Value, name: &str| json!({"task": lease["task"], "fence": lease["fence"], "name": name});
+        if has_step {
+            world.run_as(heron, "queue.step", step(&lease, "first"));
+        }
+        restore(&mut world);
+        assert_eq!(world.try_as(heron, "queue.step", step(&lease, "third")), Err(Code::Stale));
+        if !has_step && !has_session {
+            world.run_as(heron, "queue.release", &lease);
+        }
+        let again = world.run_as(heron, "queue.claim", &claim)["tasks"][0].take();
+        world.run_as(heron, "queue.step", step(&again, "second"));
     }
 }

@@ -336,7 +336,9 @@ impl Rules {
         self.0 >= 30
     }
 
-    /// After a restore, the tasks that older ones push or spawn wait for a person.
+    /// A child takes its idempotency keys from its parent, and after a restore the pushes of older tasks wait for a person.
+    /// A lease from before a restore records no steps.
+    /// An agent cannot name a cancelled task with labels or an account as a parent.
     pub fn holds_repeats(self) -> bool {
         self.0 >= 31
     }

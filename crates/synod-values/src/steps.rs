@@ -26,10 +26,10 @@ pub fn path(inside: Option<&str>, name: &str, occurrence: u64) -> String {
     inside.map_or_else(|| format!("{name}#{occurrence}"), |outer| format!("{outer}/{name}#{occurrence}"))
 }
 
-/// The key of a step for outside services. `space` is the identity of the space.
+/// The key of a step for outside services. `space` is the identity of the space, and `task` the `key_base` of the claim, or else the number.
 pub fn key(
     space: &str,
-    task: u64,
+    task: impl std::fmt::Display,
     restarts: u64,
     inside: Option<&str>,
     name: &str,

@@ -572,6 +572,29 @@ def test_after_a_restore_only_the_same_task_has_the_same_key(tmp_path: Path) -> 
     assert [before == after for before, after in zip(*keys, strict=True)] == [True, False, False]
 
 
+def test_after_a_restore_the_children_of_a_task_have_the_same_keys(tmp_path: Path) -> None:
+    def handler(task: Task[Any]) -> list[str]:
+        children = [task.spawn("work", task.body - 1) for _ in range(2 if task.body else 0)]
+        return [task.step("charge", lambda: task.step_key), *itertools.chain(*task.gather(children))]
+
+    keys: list[Any] = []
+    for name in ("lost", "restored"):
+        if keys:
+            subprocess.run([SYNOD, "restore", tmp_path / "copy", "--data", tmp_path / name], check=True)
+        node = Node(tmp_path / name)
+        try:
+            client = Client(data=node.data)
+            top = client.queue.push("work", 2, unique="top").task
+            if not keys:
+                subprocess.run([SYNOD, "backup", tmp_path / "copy", "--data", node.data], check=True)
+            with working(client, handler):
+                keys.append(ended(client, top).result)
+        finally:
+            node.kill()
+    assert keys[0] == keys[1]
+    assert len(set(keys[0])) == 7
+
+
 @pytest.mark.parametrize("ending", ["raise", "own", "child"])
 def test_only_force_retries_past_a_compensation(client: Client, ending: str) -> None:
     books, faults = list[str](), {"send"}

@@ -5,6 +5,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { DocCopy, GoneError, Synod, TextCopy } from "synod";
+import { blake3, hex } from "../dist/values/blake3.js";
 import { program } from "./node.js";
 import { all, latch } from "./support/steps.js";
 import { channel, first, spaces, working } from "./support/workers.js";
@@ -191,4 +192,17 @@ test("copies warn if they replace the same part, and make an approved edit once"
   await synod.queue.answer(Number((await first(synod.events({ after: "0", event: "queue.parked" }))).data.task), "yes");
   await text.sync(two);
   assert.equal((await text.read("price")).content, "$230");
+});
+
+test("a spawned task makes its keys from the base in its claim", async (context) => {
+  const synod = await connect();
+  await synod.queue.push("top");
+  const [top] = (await synod.queue.claim("top")).tasks;
+  await synod.queue.push("work", null, { parent: top.task, fence: top.fence, step: "child" });
+  const [child] = (await synod.queue.claim("work")).tasks;
+  await synod.queue.release(child.task, child.fence);
+  const end = working(context, synod, (task) => task.step("charge", ({ key }) => key));
+  const { result } = await synod.queue.await(child.task, { waitMs: 30_000 }).finally(end);
+  const { id } = await synod.space.show();
+  assert.equal(result, hex(blake3(Buffer.from(`${id} ${child.keyBase} 0 1 charge`))).slice(0, 32));
 });

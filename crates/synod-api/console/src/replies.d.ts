@@ -413,6 +413,7 @@ export interface QueueClaimTask {
   baggage?: string;
   begun_by?: string;
   interrupted?: number;
+  key_base?: string;
   body_base64?: string;
   body_redacted?: boolean;
   progress_base64?: string;

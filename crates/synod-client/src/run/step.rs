@@ -385,8 +385,8 @@ impl RunningStep {
         }
         self.has_read_key.store(true, Ordering::Relaxed);
         let identity = space.identity().await?;
-        let key =
-            synod_values::steps::key(&identity, task.task, restarts, inside.as_deref(), name, *occurrence);
+        let base = task.grant["key_base"].as_str().map_or_else(|| task.task.to_string(), str::to_owned);
+        let key = synod_values::steps::key(&identity, base, restarts, inside.as_deref(), name, *occurrence);
         self.known_key.get_or_init(|| space.synod.inner.step_keys.add(&key, task.task, space));
         Ok(key)
     }
@@ -433,6 +433,8 @@ impl Space {
     }
 
     /// The key for outside services of a step that is inside of no other. `restarts` is that of the claim.
+    ///
+    /// It does not use the `key_base` of a spawned task, and so differs from [`RunningStep::key`] there.
     pub async fn step_key(
         &self,
         task: u64,

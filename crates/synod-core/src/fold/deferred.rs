@@ -196,6 +196,7 @@ impl Fold {
         }
         self.begin_request();
         self.causes.usual = told.fired.as_ref().and_then(|by| by.origin);
+        self.causes.repeating = told.fired.as_ref().and_then(|by| by.repeating);
         let mut replies = Vec::new();
         self.all(&parts, self.index, &mut replies)?;
         self.machines.refer(self.time, true)?;

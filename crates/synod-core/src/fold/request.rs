@@ -125,6 +125,7 @@ impl Fold {
     pub(super) fn begin_request(&mut self) {
         (self.effort, self.causes.usual, self.causes.named) = (Default::default(), None, None);
         self.causes.ended.clear();
+        self.causes.repeating = None;
     }
 
     /// Looks up the request key, if the request has one.
@@ -265,12 +266,15 @@ impl Fold {
             Command::Fleet(Fleet::Settle(settle)) => return self.settle_call(settle),
             Command::Lock(_) => self.machines.inherit_locks(&self.memo.caller, self.time),
             // The tasks of the run come from the task of the agent that fires it.
-            Command::Schedule(schedule::Command::Fire(_))
-                if self.settings().rules().checks_causes() && self.causes.usual.is_none() =>
-            {
+            Command::Schedule(schedule::Command::Fire(_)) if self.settings().rules().checks_causes() => {
                 let cx = context(self.moment(), &self.memo, self.space.settings.get(), ticket, false);
-                let sender = self.machines.queue.sender(&Context { causes: Some(&self.causes), ..cx })?;
-                self.causes.usual = sender.map(|task| self.machines.queue.origin_from(task));
+                let (cx, queues) = (Context { causes: Some(&self.causes), ..cx }, &self.machines.queue);
+                let usual = match self.causes.usual {
+                    None => queues.sender(&cx)?.map(|task| queues.origin_from(task)),
+                    usual => usual,
+                };
+                self.causes.repeating = queues.repeating_source(&cx, usual.map(|origin| origin.parent));
+                self.causes.usual = usual;
             }
             _ => {}
         }

@@ -319,10 +319,16 @@ tables! {
         /// When they free them at the latest.
         linger_ends: Timers,
     } later {
-        /// The tasks below this number are from before a restore; 0 once a person has let them lead to others.
+        /// The tasks below this number are from before a restore; 0 without one.
         restored_below: Cell<u64>,
-        /// The tasks that they have led to until then.
-        repeats: Ordered<Serial>,
+        /// The tasks that they have pushed and that wait for a person, with their sources.
+        repeats: Table<Serial>,
+        /// The sources that have done all that was lost.
+        caught_up: Ordered<Serial>,
+        /// What stands for the numbers of children in their idempotency keys.
+        key_bases: Table<[u8; 16]>,
+        /// How many children the steps of their parents have forgotten.
+        forgotten_children: Table<u32>,
     }
 }
 
@@ -426,7 +432,7 @@ impl Hooks for Queues {
                 out.skip_serials();
                 self.skip_numbers(settings.rules());
                 if settings.rules().holds_repeats() {
-                    self.note_restore(out);
+                    self.note_restore(moment.time, settings, out);
                 }
             }
             Reaction::Unasked { matter: super::Matter::Restore, .. } => self.ask_about_repeats(out),

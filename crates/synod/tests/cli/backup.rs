@@ -10,7 +10,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
-use synod_client::Space;
+use synod_client::{Run, Space};
 
 /// Whether any file below `dir` holds these bytes.
 fn holds(dir: &Path, text: &str) -> bool {
@@ -86,6 +86,50 @@ fn a_task_that_is_pushed_again_after_a_restore_does_not_pay_again_by_itself() {
     house.ask(&format!("queue cancel {again}"));
     house.json(&["answer", &question, "run them"]);
     assert_eq!(work(&house), "ab");
+}
+
+#[test]
+fn a_child_has_the_key_of_its_lost_twin_in_the_shell_and_in_rust() {
+    let (house, copy) = (House::open(), House::empty());
+    let dir = copy.path().join("backup");
+    let drain = |house: &House, queue: &str, step: &[&str]| {
+        let mut command = house.command(&[&["work", queue, "--drain", "--", "synod", "step"], step].concat());
+        // As for a worker that a spawned task has started.
+        command.env("PATH", search_path()).env("SYNOD_KEY_BASE", "other");
+        assert!(command.output().unwrap().status.success());
+    };
+    let spawn = |house: &House| {
+        let held = house.ask("queue claim top --as heron")["tasks"][0].take();
+        let (task, fence) = (&held["task"], &held["fence"]);
+        house.ask(&format!("queue push pay --parent {task} --fence {fence} --step pay --as heron"))["task"]
+            .take()
+    };
+    let print = ["charge", "--", "sh", "-c", "echo $SYNOD_STEP_KEY"];
+    let plain = [(); 2].map(|()| house.ask("queue push pay")["task"].take());
+    house.ask("queue push top");
+    house.json(&["backup", dir.to_str().unwrap()]);
+    let child = spawn(&house);
+    drain(&house, "pay", &print);
+    let key = |house: &House, task: &Value| {
+        house.ask(&format!("queue show {task}"))["result"].as_str().unwrap().trim().to_owned()
+    };
+    let lost = [&plain[0], &plain[1], &child].map(|task| key(&house, task));
+
+    let house = restored(&dir);
+    let child = spawn(&house);
+    block(async {
+        let worker = house.space().agent("wren");
+        for _ in &lost {
+            let claimed = worker.queue().claim("pay", Default::default()).await.unwrap().remove(0);
+            let charge =
+                |run: Run| async move { run.step("charge", |step| async move { step.key().await }).await };
+            worker.queue().run(claimed, charge).await.unwrap();
+        }
+    });
+    assert_eq!([&plain[0], &plain[1], &child].map(|task| key(&house, task)), lost);
+
+    let said = house.run(&["serve", "--data", dir.to_str().unwrap(), "--http", ":0"]);
+    assert!(said.exit == 2 && said.err.contains("is a backup"), "{said:?}");
 }
 
 #[test]

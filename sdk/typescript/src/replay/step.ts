@@ -114,9 +114,9 @@ export class Step {
     } = this;
     this.call.atKey?.();
     this.call.hasReadKey = true;
-    const { task, restarts: newest = 0, oldKeys } = this.run.claimed;
+    const { task, restarts: newest = 0, oldKeys, keyBase = task } = this.run.claimed;
     const restarts = this.run.replay.records.restarts.get(this.call.id) ?? newest;
-    const common = `${space} ${task} ${restarts} ${inside ? `/${this.scope.path}` : `${occurrence} ${name}`}`;
+    const common = `${space} ${keyBase} ${restarts} ${inside ? `/${this.scope.path}` : `${occurrence} ${name}`}`;
     const parts = oldKeys && !inside ? JSON.stringify([space, task, restarts, name, occurrence]) : common;
     return hex(blake3(new TextEncoder().encode(parts))).slice(0, 32);
   }

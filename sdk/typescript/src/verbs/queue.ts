@@ -128,6 +128,8 @@ export interface ClaimTask {
   begunBy?: string;
   /** 1 if a holder has lost its lease since the last record, so that the next step may already have had its effect. */
   interrupted?: number;
+  /** For a spawned task: what stands for its number in the idempotency keys of its steps. */
+  keyBase?: string;
 }
 
 /** The reply to `queue.claim`. */

@@ -242,6 +242,7 @@ impl Queues {
             begun_by: self.beginner(task).map(Into::into),
             interrupted: (attempt > 1 && taker.rules.reports_interruptions() && self.was_interrupted(task))
                 .then_some(1),
+            key_base: self.key_base(task),
         }
     }
 

@@ -383,6 +383,7 @@ impl Queues {
         self.drop_details(task);
         self.forget_origin(task);
         self.forget_run(task);
+        self.forget_repeats(task);
         self.forget_replies(task);
         self.forget_call(task, row.queue);
         self.recount(task, row.queue);

@@ -32,7 +32,8 @@ impl Queues {
         if let Some(origin) = noted {
             return self.check_family(cx, origin.root, origin.generation).map(|()| noted);
         }
-        self.check_not_cancelled(cx)?;
+        let is_bound = cx.rank < Rank::Person && cx.settings.rules().holds_repeats();
+        self.check_not_cancelled(cx, parent.filter(|_| is_bound))?;
         let held = self.held_by(cx.caller.agent);
         let parent = match (parent, &held[..]) {
             (Some(task), []) => Some(task),
@@ -62,7 +63,7 @@ impl Queues {
     /// A named task may just have ended or been taken back, because its program does not know that yet.
     /// Where neither task has anything to pass on, the name is ignored: programs of release 0.3 do not expect their chains of tasks to meet `generations_max`.
     pub(crate) fn sender(&self, cx: &Context<'_>) -> Result<Option<Serial>, Refusal> {
-        self.check_not_cancelled(cx)?;
+        self.check_not_cancelled(cx, None)?;
         let held = self.held_by(cx.caller.agent);
         let only = held.first().copied().filter(|_| held.len() == 1);
         let binds = |task: &Serial| {
@@ -85,13 +86,13 @@ impl Queues {
     /// Refuses the program of a cancelled task with labels or an account: a cancel by label would miss what it pushes.
     ///
     /// Release 0.3 has neither, and lets such a program push a task that cleans up.
-    fn check_not_cancelled(&self, cx: &Context<'_>) -> Result<(), Refusal> {
+    fn check_not_cancelled(&self, cx: &Context<'_>, parent: Option<Serial>) -> Result<(), Refusal> {
         let is_cancelled = |task: &Serial| {
             self.state_of(*task) == Some(State::Cancelled)
                 && (self.account_of(*task).is_some() || !self.labels(*task).is_empty())
                 && cx.reaches("queue", self.queue_of(*task))
         };
-        match cx.causes.and_then(|causes| causes.named).filter(is_cancelled) {
+        match cx.causes.and_then(|causes| causes.named).into_iter().chain(parent).find(is_cancelled) {
             Some(task) => Err(refusal::stale(format!(
                 "task {task} was cancelled; stop working on it, or give its worker a grace period to compensate"
             ))),

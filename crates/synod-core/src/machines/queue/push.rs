@@ -45,7 +45,7 @@ impl Queues {
             labels: push.labels.clone(),
         };
         let mut pushed = match (push.step, push.fence) {
-            (None, None) => self.add(cx, queue, push.queue, &task, out)?,
+            (None, None) => self.add(cx, queue, push.queue, &task, None, out)?,
             _ => self.spawn(cx, queue, push, &task, out)?,
         };
         if is_call && !pushed.existing && !self.tables.calls.has(pushed.task) && !pushed.state.ended() {
@@ -66,7 +66,7 @@ impl Queues {
         let mut tasks = Vec::with_capacity(push.tasks.len());
         for (n, task) in push.tasks.iter().enumerate() {
             let allowed = task.exclusive.into_iter().try_for_each(|key| run::check_key(cx, key));
-            let pushed = allowed.and_then(|()| self.add(cx, queue, push.queue, task, out));
+            let pushed = allowed.and_then(|()| self.add(cx, queue, push.queue, task, None, out));
             tasks.push(pushed.map_err(|refusal| refusal.within(&format!("task {}", n + 1)))?);
         }
         out.reply(&PushedAll { tasks })
@@ -103,6 +103,7 @@ impl Queues {
         queue: u32,
         name: &str,
         task: &NewTask<'_>,
+        key_base: Option<[u8; 16]>,
         out: &mut Out,
     ) -> Result<Pushed, Refusal> {
         if let Some(unique) = task.unique
@@ -164,7 +165,7 @@ impl Queues {
         }
         self.add_payers(cx, id, task, origin.map(|origin| origin.parent), out)?;
         self.add_labels(cx, id, &task.labels, origin.map(|origin| origin.parent))?;
-        self.hold_repeat(cx, id, origin.map(|origin| origin.parent), out);
+        self.guard_repeat(cx, (id, origin.map(|origin| origin.parent)), key_base, out);
         let mut state = self.enter(id, row, cx.now(), out);
         self.recount(id, queue);
         if cx.needs_yes {

@@ -59,7 +59,8 @@ impl Doubt {
 pub(crate) fn is_condition(refusal: &Refusal, settings: &Settings) -> bool {
     match refusal.code {
         Code::Conflict => {
-            let is_compared = refusal.revision.is_some() || refusal.number.is_some();
+            // A journal that does not exist has the revision -1.
+            let is_compared = refusal.revision.is_some() || refusal.number == Some(-1);
             is_compared || !settings.rules().tells_conflicts_from_conditions()
         }
         Code::Stale => true,

@@ -18,13 +18,13 @@
   queue.pushed {"queue":"mail","task":100000005,"state":"waiting"}
 {"task":100000005,"state":"waiting","existing":false}
   queue.pushed {"queue":"fleet","task":100000006,"state":"parked"}
-  queue.parked {"task":100000006,"question":"tasks from before a restore have pushed or spawned new ones, which may have run in the lost data and would pay again; cancel those that are done already (`synod why` on this question lists all); shall the others run, and later ones too?"}
+  queue.parked {"task":100000006,"question":"tasks from before a restore have pushed new ones, which may have run in the lost data and would pay again; see them with `synod why` on this question, and cancel those that were done; shall the others run?"}
   queue.pushed {"queue":"mail","task":100000007,"state":"waiting"}
 {"task":100000007,"state":"waiting","existing":false}
   agent.met {"agent":"wren","id":100000008}
 {"tasks":[]}
 {"state":"waiting","because":["a task from before a restore has led to it, so it may have run in the lost data; cancel it if so, and answer question 100000006 in `synod inbox`"],"next":0}
-{"state":"parked","because":["it was parked at 00:00:01 UTC with a question for a person: tasks from before a restore have pushed or spawned new ones, which may have run in the lost data and would pay again; cancel those that are done already (`synod why` on this question lists all); shall the others run, and later ones too?","answer with `synod answer 100000006 1` (run them) or `synod answer 100000006 2` (cancel them)","held in `mail` (2): 100000005 100000007"],"next":0}
+{"state":"parked","because":["it was parked at 00:00:01 UTC with a question for a person: tasks from before a restore have pushed new ones, which may have run in the lost data and would pay again; see them with `synod why` on this question, and cancel those that were done; shall the others run?","answer with `synod answer 100000006 1` (run them) or `synod answer 100000006 2` (cancel them)","held in `mail`: 100000005 100000007"],"next":0}
 
 # A no cancels them, and the question is not one to retry.
 > owner queue.answer {"task":100000006,"answer":"cancel them","choice":2}
@@ -41,4 +41,4 @@ conflict: task 100000006 was a question after a restore; see `synod inbox`, or r
   queue.pushed {"queue":"mail","task":100000010,"state":"waiting"}
 {"task":100000010,"state":"waiting","existing":false}
   queue.pushed {"queue":"fleet","task":100000011,"state":"parked"}
-  queue.parked {"task":100000011,"question":"tasks from before a restore have pushed or spawned new ones, which may have run in the lost data and would pay again; cancel those that are done already (`synod why` on this question lists all); shall the others run, and later ones too?"}
+  queue.parked {"task":100000011,"question":"tasks from before a restore have pushed new ones, which may have run in the lost data and would pay again; see them with `synod why` on this question, and cancel those that were done; shall the others run?"}

@@ -126,5 +126,18 @@ stale: task 4 is not leased to you; stop working on it
 stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
 stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
 stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
+stale: task 2 was cancelled; stop working on it, or give its worker a grace period to compensate
+
+# Only a person can name a cancelled task with labels in the field `parent`.
+> owl queue.push {"queue":"late","labels":["tenant=3"]}
+> owl queue.cancel {"tasks":[$t]}
+> buyer queue.push {"queue":"late","parent":$t}
+> owner queue.push {"queue":"late","parent":$t}
+---
   queue.pushed {"queue":"late","task":26,"state":"ready"}
 {"task":26,"state":"ready","existing":false}
+  queue.cancelled {"task":26}
+{"tasks":[26],"ended":[],"left":[],"compensating":[]}
+stale: task 26 was cancelled; stop working on it, or give its worker a grace period to compensate
+  queue.pushed {"queue":"late","task":27,"state":"ready"}
+{"task":27,"state":"ready","existing":false}

@@ -66,3 +66,14 @@ conflict: task 8 was a question about a schedule; fire that with `synod schedule
   schedule.set {"schedule":"shop-count","agent":"shop-heron","next":121000}
 {"state":"running","next":121000,"next_local":"Thu 1970-01-01 00:02:01 +00:00","replaced":false}
 conflict: the commands of the schedule were refused: they run as its author; ask an admin for the cause
+
+# A lack of funds is no condition.
+> owner ledger.issue {"ledger":"coins","to":"heron","amount":1}
+> heron schedule.set {"schedule":"rent","every_ms":60000,"commands":[{"ledger.transfer":{"ledger":"coins","to":"owner","amount":5}}]}
+> heron schedule.fire {"schedule":"rent"}
+---
+  ledger.issued {"ledger":"coins","to":"heron","amount":1}
+{"balance":1,"issued":1}
+  schedule.set {"schedule":"rent","agent":"heron","next":121000}
+{"state":"running","next":121000,"next_local":"Thu 1970-01-01 00:02:01 +00:00","replaced":false}
+conflict: the commands of the schedule were refused: command 1 (ledger.transfer): `heron` has 1 in `coins`, not 5; transfer less, or wait until more arrives [number 1]

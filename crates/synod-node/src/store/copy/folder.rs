@@ -318,7 +318,7 @@ pub fn lock(dir: &Path) -> io::Result<File> {
     match rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive) {
         Ok(()) => Ok(lock),
         Err(_) => Err(io::Error::other(format!(
-            "{} is in use by another backup or restore; wait for it, or choose another folder",
+            "{} is in use by another backup or restore; wait for it, or stop it if it is a backup with --follow",
             dir.display()
         ))),
     }

@@ -67,7 +67,7 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             .then(|| format!("{} parts of artefacts were lost before the backup", manifest.lacking)),
     );
     lines.push("budgets, rights and redactions are as of that time too: lower budgets by what was spent since, and repeat revocations and redactions".into());
-    lines.push("unfinished tasks run again; the tasks that they push or spawn may have run since then, and wait for your answer in: synod inbox".into());
+    lines.push("unfinished tasks run again with the same idempotency keys; the tasks that they push may have run since then, and wait for your answer in: synod inbox".into());
     lines.push(
         "schedules that were due since then ask whether to fire; after the start, see: synod inbox".into(),
     );

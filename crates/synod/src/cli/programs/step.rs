@@ -26,6 +26,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use branches::Branch;
 pub use branches::{Branches, LATE};
+pub use carry::key_base;
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
 pub use loops::lost_answer;
 pub use scope::{ABORTED, GIVEN_BACK, Scope};

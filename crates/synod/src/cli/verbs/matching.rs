@@ -20,6 +20,8 @@ const FILTERS: [(&str, &str, &str); 5] = [
     ("until", "TIME", "Only tasks that were pushed before this time"),
 ];
 const BATCH: usize = 100;
+/// How often a cancel by label looks for tasks that were pushed while it ran.
+const ROUNDS_MAX: usize = 20;
 
 /// Adds the filters to both commands.
 pub fn extend(machine: Command) -> Command {
@@ -28,11 +30,14 @@ pub fn extend(machine: Command) -> Command {
             return machine;
         }
         machine.mut_subcommand(name, |verb| {
-            verb.args(
-                FILTERS.map(|(name, value, about)| {
-                    option(name, value, about).conflicts_with_all(["tasks", of_one])
-                }),
-            )
+            verb.args(FILTERS.map(|(name, value, about)| {
+                option(name, value, about).conflicts_with_all([
+                    "tasks",
+                    of_one,
+                    grammar::IF_LOCK,
+                    grammar::IF_TERM,
+                ])
+            }))
             .group(ArgGroup::new("matching").args(["label", "queue"]).multiple(true))
             .mut_arg("tasks", |tasks| tasks.required(false).required_unless_present("matching"))
         })
@@ -90,6 +95,28 @@ async fn without_repeats(
     Ok(left)
 }
 
+/// Those of the new tasks that the cancelled runs have pushed, and that are no part of a compensation.
+async fn followers(
+    space: &synod_client::Space,
+    new: Vec<u64>,
+    left: &BTreeSet<u64>,
+    compensating: &BTreeSet<u64>,
+) -> Result<Vec<u64>, Failure> {
+    let (mut followers, mut spared) = (Vec::new(), compensating.clone());
+    for task in new {
+        let parent = match space.call("queue", "show", &json!({"task": task})).await {
+            Err(synod_client::Error::Refused(_)) => None,
+            shown => shown?["parent"].as_u64(),
+        };
+        match parent {
+            Some(parent) if spared.contains(&parent) && !left.contains(&task) => drop(spared.insert(task)),
+            Some(_) => followers.push(task),
+            None => {}
+        }
+    }
+    Ok(followers)
+}
+
 /// Retries or cancels them, parents first.
 pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
     let spec = grammar::find("queue", name).expect("only verbs of the catalogue get filters");
@@ -106,30 +133,52 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     if name == "retry" {
         tasks = without_repeats(&space, tasks, matches.is("force"), &mut refused).await?;
     }
-    let mut compensating = BTreeSet::new();
-    let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
-    while let Some(batch) = batches.pop() {
-        // The retry of its parent may just have replaced it, and for a single task `force` would overrule that.
-        if let ("retry", [task]) = (name, batch)
-            && why(&space, *task).await?.contains(REPLACED)
-        {
-            continue;
-        }
-        fields["tasks"] = json!(batch);
-        match space.call("queue", name, &fields).await {
-            Ok(reply) => {
-                changed.extend(reply["tasks"].as_array().into_iter().flatten().cloned());
-                compensating
-                    .extend(reply["compensating"].as_array().into_iter().flatten().filter_map(Value::as_u64));
+    let (mut compensating, mut left, mut tried) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    for round in 1.. {
+        tried.extend(tasks.iter().copied());
+        let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
+        while let Some(batch) = batches.pop() {
+            // The retry of its parent may just have replaced it, and for a single task `force` would overrule that.
+            if let ("retry", [task]) = (name, batch)
+                && why(&space, *task).await?.contains(REPLACED)
+            {
+                continue;
             }
-            // One task must not keep the others back.
-            Err(synod_client::Error::Refused(_)) if batch.len() > 1 => batches.extend(batch.chunks(1).rev()),
-            Err(synod_client::Error::Refused(no)) => {
-                refused.push(format!("task {}: {}", batch[0], no.detail))
+            fields["tasks"] = json!(batch);
+            match space.call("queue", name, &fields).await {
+                Ok(reply) => {
+                    changed.extend(reply["tasks"].as_array().into_iter().flatten().cloned());
+                    let numbers =
+                        |name: &str| reply[name].as_array().into_iter().flatten().filter_map(Value::as_u64);
+                    compensating.extend(numbers("compensating"));
+                    left.extend(numbers("left"));
+                }
+                // One task must not keep the others back.
+                Err(synod_client::Error::Refused(_)) if batch.len() > 1 => {
+                    batches.extend(batch.chunks(1).rev())
+                }
+                Err(synod_client::Error::Refused(no)) => {
+                    refused.push(format!("task {}: {}", batch[0], no.detail))
+                }
+                Err(fault) => return Err(fault.into()),
             }
-            Err(fault) => return Err(fault.into()),
+            progress.tell(|| format!("{done} {} of {} tasks", changed.len(), tried.len()));
         }
-        progress.tell(|| format!("{done} {} of {} tasks", changed.len(), tasks.len()));
+        if name == "retry" || state.is_some() || matches.word("label").is_none() {
+            break;
+        }
+        let new = find(&space, usual, matches).await?.into_iter().filter(|task| !tried.contains(task));
+        tasks = followers(&space, new.collect(), &left, &compensating).await?;
+        if round == ROUNDS_MAX {
+            refused.extend(
+                tasks
+                    .drain(..)
+                    .map(|task| format!("task {task}: it was pushed during the cancel; cancel again")),
+            );
+        }
+        if tasks.is_empty() {
+            break;
+        }
     }
     if changed.is_empty() && refused.is_empty() {
         return Err(Failure::nothing(format!(

@@ -158,6 +158,9 @@ fn typed_command(typed: &[String]) -> Result<String, Failure> {
         Some((spec, _)) if spec.is_query() => Err(Failure::usage(format!(
             "`{line}` after `--` is a query; give a command that changes something"
         ))),
+        Some((_, below)) if [grammar::IF_LOCK, grammar::IF_TERM].iter().any(|id| below.word(id).is_some()) => {
+            Err(wrong("a schedule stores no --if-lock or --if-term; for a condition use `synod schedule set` with --commands".into()))
+        }
         Some((spec, below)) => Ok(format!("{{\"{}\":{}}}", spec.name(), words::object(spec, below)?)),
         None => Err(Failure::usage(format!(
             "`{line}` after `--` cannot be scheduled; give a command such as: queue push nightly"

@@ -202,3 +202,48 @@ fn in_rust_the_next_worker_does_not_get_the_lock_of_the_one_before() {
     }
     assert_eq!(house.ask("queue list q")["tasks"][0]["attempts"], 2);
 }
+
+#[test]
+fn a_cancel_by_label_ends_chains_that_push_while_it_runs() {
+    let house = House::open();
+    house.ask("space set generations_max 0");
+    house.ask("space set descendants_max 0");
+    for round in 0..10 {
+        house.ask(&format!("queue push q --labels round={round}"));
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                let worker = house.space().agent("heron");
+                block(async {
+                    for _ in 0..20_000 {
+                        let claimed = worker.call("queue", "claim", &json!({"queue": "q"})).await.unwrap();
+                        let Some(held) = claimed["tasks"].get(0) else { return };
+                        let finish = json!({"task": held["task"], "fence": held["fence"]});
+                        let next =
+                            json!({"commands": [{"queue.finish": finish}, {"queue.push": {"queue": "q"}}]});
+                        if worker.send_txn(&next.to_string(), None).await.is_err() {
+                            return;
+                        }
+                    }
+                });
+            });
+            let of_round = format!("--label round={round}");
+            until("the chain runs", || !listed(&house, &format!("{of_round} --state done")).is_empty());
+            until("a cancel succeeds", || {
+                house.run(&["queue", "cancel", "--label", &format!("round={round}")]).exit == 0
+            });
+            let stats = house.ask("queue stats q");
+            assert_eq!([&stats["ready"], &stats["leased"]], [0, 0], "{stats}");
+        });
+    }
+}
+
+#[test]
+fn a_guard_is_refused_where_it_would_have_no_effect() {
+    let house = House::open();
+    for line in
+        ["schedule every s 1h -- queue push q --if-lock a@5", "queue cancel --label a=1 --if-term a@5"]
+    {
+        let said = house.run(&line.split(' ').collect::<Vec<_>>());
+        assert!(said.exit == 2 && said.err.contains("--if-term"), "{said:?}");
+    }
+}

@@ -193,7 +193,8 @@ class Steps(_Calls):
         if task._claimed.old_keys and not key.inside:
             return digest_of([task._space_id(is_old=True), task.id, restarts, key.name, key.occurrence])[:32]
         step = f"/{key.path}" if key.inside else f"{key.occurrence} {key.name}"
-        return blake3(f"{task._space_id(is_old=False)} {task.id} {restarts} {step}".encode()).hex()[:32]
+        base = task._claimed.key_base or task.id
+        return blake3(f"{task._space_id(is_old=False)} {base} {restarts} {step}".encode()).hex()[:32]
 
     @overload
     def spawn(

@@ -194,6 +194,9 @@ class ClaimTask(Record):
     interrupted: int | None = None
     """1 if a holder has lost its lease since the last record, so that the next step may already have had its effect."""
 
+    key_base: str | None = None
+    """For a spawned task: what stands for its number in the idempotency keys of its steps."""
+
 
 class ClaimReply(Reply):
     """The reply to `queue.claim`."""

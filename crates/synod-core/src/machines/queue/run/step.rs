@@ -222,6 +222,7 @@ impl Queues {
         result: Option<&Payload<'_>>,
         out: &mut Out,
     ) -> Result<u32, Refusal> {
+        self.check_no_gap(cx, task)?;
         if cx.settings.rules().numbers_outcomes() {
             self.begin_course(task);
         }
@@ -253,6 +254,7 @@ impl Queues {
         if let Some(child) = row.child() {
             self.tables.spawned.del((task, child, number));
             self.unpin(child);
+            self.count_forgotten_child(task);
         }
         self.with_run(task, |run| run.steps -= 1);
         self.dismiss(task, row.text_bytes(), row.result);

@@ -146,6 +146,8 @@ record! {
         begun_by: Option<Box<str>>,
         /// 1 if a holder has lost its lease since the last record, so that the next step may already have had its effect.
         interrupted: Option<u8>,
+        /// For a spawned task: what stands for its number in the idempotency keys of its steps.
+        key_base: Option<Box<str>>,
     }
     /// The time of an `attend` is over; send the next.
     pub struct Attended {}

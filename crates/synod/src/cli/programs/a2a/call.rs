@@ -10,7 +10,7 @@ use crate::cli::common::place::Place;
 use crate::cli::common::process::Signals;
 use crate::cli::common::secret::random_token;
 use crate::cli::programs::step::{
-    FATAL, FATAL_FILE, PATIENCE, SUSPENDED, Scope, count, is_stopped, variable,
+    FATAL, FATAL_FILE, PATIENCE, SUSPENDED, Scope, count, is_stopped, key_base, variable,
 };
 use crate::cli::programs::work::child::TEXT_FILE;
 use crate::cli::show;
@@ -105,7 +105,15 @@ impl Steps for Record {
         if is_stopped(space, task, fence).await? {
             return Err(self.suspended());
         }
-        let key = space.step_key(task, variable("SYNOD_RESTARTS").unwrap_or(0), name, occurrence).await?;
+        let restarts = variable("SYNOD_RESTARTS").unwrap_or(0);
+        let key = synod_core::steps::key(
+            &space.identity().await?,
+            key_base(task),
+            restarts,
+            None,
+            name,
+            occurrence,
+        );
         let began = Instant::now();
         let result = work(key).await?;
         let step = queue::Step {

@@ -287,8 +287,14 @@ impl Step<'_> {
     ) -> Result<u8, Failure> {
         let Step { task, fence, name, occurrence, ref inside, .. } = *self;
         let cmd = matches.words("cmd");
-        let key =
-            steps::key(&self.space.identity().await?, task, restarts, inside.as_deref(), name, occurrence);
+        let key = steps::key(
+            &self.space.identity().await?,
+            key_base(task),
+            restarts,
+            inside.as_deref(),
+            name,
+            occurrence,
+        );
         let mut command = tokio::process::Command::new(&cmd[0]);
         command
             .args(&cmd[1..])
@@ -318,4 +324,10 @@ impl Step<'_> {
         }
         Ok(program.child.wait().await?.code().map_or(1, |code| code as u8))
     }
+}
+
+/// What stands for the number of the task in the keys of its steps.
+pub fn key_base(task: u64) -> String {
+    let is_own = variable("SYNOD_TASK") == Some(task);
+    std::env::var("SYNOD_KEY_BASE").ok().filter(|base| is_own && !base.is_empty()).unwrap_or(task.to_string())
 }

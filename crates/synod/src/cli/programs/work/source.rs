@@ -51,6 +51,7 @@ const TASK: Kind = Kind {
         ("SYNOD_FENCE", "fence"),
         ("SYNOD_ATTEMPT", "attempt"),
         ("SYNOD_RESTARTS", "restarts"),
+        ("SYNOD_KEY_BASE", "key_base"),
         ("SYNOD_LIMITED", "limited"),
         ("TRACEPARENT", "trace"),
         ("TRACESTATE", "tracestate"),
@@ -96,7 +97,8 @@ impl Kind {
     /// The environment variables that describe a grant.
     pub fn env(&self, grant: &Value) -> Vec<(&'static str, String)> {
         let said = |(name, field): &(&'static str, &str)| match &grant[*field] {
-            Value::Null => None,
+            // A worker that a task has started must not pass on the keys of that task.
+            Value::Null => (*field == "key_base").then(|| (*name, String::new())),
             Value::String(text) => Some((*name, text.clone())),
             other => Some((*name, other.to_string())),
         };
