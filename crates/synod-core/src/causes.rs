@@ -23,8 +23,10 @@ pub(crate) struct Causes {
     pub usual: Option<Origin>,
     /// The origins from all tasks that the transaction ends.
     pub ended: Vec<Origin>,
+    /// Those of these tasks that it finishes although they were cancelled; what they lead to is cancelled too.
+    pub cancelled: Vec<Serial>,
     /// The task whose program has sent the request, if that names one.
     pub named: Option<Serial>,
-    /// The task that has fired the schedule, if it may repeat what it has done before a restore.
-    pub repeating: Option<Serial>,
+    /// Whether the task that has fired the schedule may repeat what it has done before a restore.
+    pub may_repeat: bool,
 }

@@ -61,8 +61,8 @@ pub(crate) struct Fired {
     pub rank: Rank,
     /// Where the tasks come from that the commands push.
     pub origin: Option<Origin>,
-    /// The caller's task, if it may repeat what it has done before a restore.
-    pub repeating: Option<crate::ids::Serial>,
+    /// Whether the caller's task may repeat what it has done before a restore.
+    pub may_repeat: bool,
 }
 
 impl Told {

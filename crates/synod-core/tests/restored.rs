@@ -69,7 +69,9 @@ fn lead(world: &mut World, way: Way) -> (u64, u64) {
     let (task, fence) = (number(&held["task"]), &held["fence"]);
     let (push, finish) = (json!({"queue": "mail"}), json!({"task": task, "fence": fence}));
     let (name, fields): (&str, Value) = match way {
-        Way::Spawn => ("queue.push", json!({"queue": "mail", "parent": task, "fence": fence, "step": "s"})),
+        Way::Spawn => {
+            ("queue.push", json!({"queue": "mail", "parent": task, "fence": fence, "step": "s", "input": 1}))
+        }
         Way::Field => ("queue.push", json!({"queue": "mail", "parent": task})),
         Way::Header | Way::Unnamed => ("queue.push", push),
         Way::Batch => ("queue.push_all", json!({"queue": "mail", "tasks": [{}]})),
@@ -191,61 +193,72 @@ fn claim(world: &mut World, queue: &str) -> Value {
 }
 
 /// Spawns a child in the step `s`, and claims it.
-fn spawn(world: &mut World, parent: &Value, queue: &str, occurrence: u64) -> Value {
+fn spawn(world: &mut World, parent: &Value, queue: &str, (occurrence, input): (u64, u64)) -> Value {
     let agent = world.asked("queue.show", json!({"task": parent["task"]}))["queue"].take();
-    let push = json!({"queue": queue, "parent": parent["task"], "fence": parent["fence"], "step": "s", "occurrence": occurrence});
+    let push = json!({"queue": queue, "parent": parent["task"], "fence": parent["fence"], "step": "s", "occurrence": occurrence, "input": input});
     world.run_as(agent.as_str().expect("a name"), "queue.push", push);
     claim(world, queue)
 }
 
-#[test]
-fn children_have_the_same_keys_after_a_restore_and_new_ones_after_a_restart() {
-    let [lost, restored] = [false, true].map(|is_restored| {
-        let mut world = World::new();
-        world.run_as(OWNER, "queue.push", r#"{"queue":"top"}"#);
-        if is_restored {
-            restore(&mut world);
-        }
-        let mut bases = Vec::new();
-        for _ in 0..3 {
-            let top = claim(&mut world, "top");
-            // Parallel branches may spawn in another order.
-            for occurrence in if is_restored { [2, 1] } else { [1, 2] } {
-                let child = spawn(&mut world, &top, "child", occurrence);
-                let leaf = spawn(&mut world, &child, "leaf", 1);
-                for (agent, it) in [("leaf", leaf), ("child", child)] {
-                    bases.push(it["key_base"].as_str().expect("a base").to_owned());
-                    world.run_as(agent, "queue.finish", json!({"task": it["task"], "fence": it["fence"]}));
-                }
+/// The input of each child and grandchild with the base of its keys. The first task restarts after each round.
+fn bases(is_restored: bool, rounds: &[Vec<u64>]) -> Vec<((usize, &'static str, u64), String)> {
+    let (mut world, mut bases) = (World::new(), Vec::new());
+    world.run_as(OWNER, "queue.push", r#"{"queue":"top"}"#);
+    if is_restored {
+        restore(&mut world);
+    }
+    for (round, inputs) in rounds.iter().enumerate() {
+        let top = claim(&mut world, "top");
+        for (occurrence, input) in (1..).zip(inputs) {
+            let child = spawn(&mut world, &top, "child", (occurrence, *input));
+            let leaf = spawn(&mut world, &child, "leaf", (1, 0));
+            for (queue, it) in [("leaf", leaf), ("child", child)] {
+                bases.push(((round, queue, *input), it["key_base"].as_str().expect("a base").to_owned()));
+                world.run_as(queue, "queue.finish", json!({"task": it["task"], "fence": it["fence"]}));
             }
-            world.run_as("top", "queue.restart", json!({"task": top["task"], "fence": top["fence"]}));
-            world.save_load();
         }
-        BTreeSet::from_iter(bases)
-    });
-    assert_eq!((lost.len(), &lost), (12, &restored));
+        world.run_as("top", "queue.restart", json!({"task": top["task"], "fence": top["fence"]}));
+        world.save_load();
+    }
+    bases
+}
+
+fn rounds() -> impl Strategy<Value = Vec<Vec<u64>>> {
+    prop::collection::vec(prop::collection::vec(0..4u64, 0..5), 1..4)
+}
+
+proptest! {
+    #![proptest_config(games(100))]
+
+    /// The bank has seen the lost run, and drops each key that it knows.
+    #[test]
+    fn a_restored_run_pays_for_the_children_that_the_lost_one_has_not(lost in rounds(), again in rounds()) {
+        let (lost, again) = (bases(false, &lost), bases(true, &again));
+        let mut bank = BTreeMap::new();
+        for (work, key) in lost.iter().chain(&again) {
+            prop_assert_eq!(*bank.entry(key).or_insert(work), work, "one key for different work");
+        }
+        for (work, _) in lost.iter().chain(&again) {
+            let due = [&lost, &again].map(|run| run.iter().filter(|it| it.0 == *work).count());
+            prop_assert_eq!(bank.values().filter(|paid| **paid == work).count(), due[0].max(due[1]));
+        }
+    }
 }
 
 #[test]
-fn a_source_is_asked_about_until_one_of_its_pushes_was_not_done() {
+fn every_push_of_a_restored_task_and_of_its_children_is_held_until_that_is_turned_off() {
     let mut world = World::new();
     world.run_as(OWNER, "queue.push", r#"{"queue":"top"}"#);
     restore(&mut world);
     let top = claim(&mut world, "top");
-    spawn(&mut world, &top, "child", 1);
+    spawn(&mut world, &top, "child", (1, 1));
     let push = |world: &mut World, agent: &str| world.run_as(agent, "queue.push", r#"{"queue":"mail"}"#);
-    let allow = |world: &mut World| {
-        world.run_as(OWNER, "queue.answer", json!({"task": question(world), "answer": 0, "choice": 1}));
-    };
-    let done = push(&mut world, "top");
-    world.run_as(OWNER, "queue.cancel", json!({"tasks": [done["task"]]}));
-    allow(&mut world);
-    assert_eq!(push(&mut world, "top")["state"], "waiting");
-    allow(&mut world);
-    assert_eq!(["top", "child"].map(|agent| push(&mut world, agent)["state"].take()), ["ready", "waiting"]);
-    restore(&mut world);
-    claim(&mut world, "top");
-    assert_eq!(push(&mut world, "top")["state"], "waiting");
+    for agent in ["top", "top", "child"] {
+        assert_eq!(push(&mut world, agent)["state"], "waiting");
+        world.run_as(OWNER, "queue.answer", json!({"task": question(&world), "answer": 0, "choice": 1}));
+    }
+    let unchecked = json!({"queue": "mail", "parent": top["task"], "fence": top["fence"], "step": "t"});
+    assert_eq!(world.run_as("top", "queue.push", unchecked)["state"], "waiting");
     world.set("hold_after_restore", 0);
     assert_eq!(push(&mut world, "top")["state"], "ready");
 }

@@ -338,7 +338,7 @@ impl Rules {
 
     /// A child takes its idempotency keys from its parent, and after a restore the pushes of older tasks wait for a person.
     /// A lease from before a restore records no steps.
-    /// An agent cannot name a cancelled task with labels or an account as a parent.
+    /// An agent cannot name a cancelled task with labels or an account as a parent, and the follow-up of its finish is cancelled too.
     pub fn holds_repeats(self) -> bool {
         self.0 >= 31
     }

@@ -1095,3 +1095,22 @@ def test_the_warning_about_lost_answers_counts_them_and_outlasts_a_restart(clien
     with working(client, handle, strict=True):
         ended(client, task := client.queue.push("work", "May").task)
     assert "`pay 0` may have lost only its answer, and so may 2 more" in " ".join(client.queue.why(task).because)
+
+
+def test_a_retry_by_label_leaves_out_the_children_of_a_saga_that_has_compensated(client: Client) -> None:
+    def handler(task: Task[Any]) -> None:
+        try:
+            task.gather([task.spawn("suppliers")])
+        except synod.TaskCancelled:
+            task.step("refund", lambda: None)
+            raise
+
+    top = client.queue.push("work", labels=["customer=1"]).task
+    with working(client, handler, **SAGA):
+        happens(client, "suspended", top)
+        client.queue.cancel([top])
+        assert ended(client, top).state == "cancelled"
+    words = ["queue", "retry", "--label", "customer=1", "--state", "cancelled", "--space", client.space_name]
+    said = subprocess.run([SYNOD, *words], capture_output=True, text=True, check=False)
+    assert "has ended without it" in said.stderr
+    assert [task.state for task in client.queue.list(queue="suppliers")] == ["cancelled"]

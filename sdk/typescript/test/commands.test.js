@@ -195,11 +195,13 @@ test("copies warn if they replace the same part, and make an approved edit once"
 });
 
 test("a spawned task makes its keys from the base in its claim", async (context) => {
-  const synod = await connect();
+  const { synod } = connect();
   await synod.queue.push("top");
   const [top] = (await synod.queue.claim("top")).tasks;
-  await synod.queue.push("work", null, { parent: top.task, fence: top.fence, step: "child" });
+  assert(top);
+  await synod.queue.push("work", null, { parent: top.task, fence: top.fence, step: "child", input: 1 });
   const [child] = (await synod.queue.claim("work")).tasks;
+  assert(child?.keyBase);
   await synod.queue.release(child.task, child.fence);
   const end = working(context, synod, (task) => task.step("charge", ({ key }) => key));
   const { result } = await synod.queue.await(child.task, { waitMs: 30_000 }).finally(end);

@@ -196,7 +196,7 @@ impl Fold {
         }
         self.begin_request();
         self.causes.usual = told.fired.as_ref().and_then(|by| by.origin);
-        self.causes.repeating = told.fired.as_ref().and_then(|by| by.repeating);
+        self.causes.may_repeat = told.fired.as_ref().is_some_and(|by| by.may_repeat);
         let mut replies = Vec::new();
         self.all(&parts, self.index, &mut replies)?;
         self.machines.refer(self.time, true)?;

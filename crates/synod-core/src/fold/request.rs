@@ -125,7 +125,8 @@ impl Fold {
     pub(super) fn begin_request(&mut self) {
         (self.effort, self.causes.usual, self.causes.named) = (Default::default(), None, None);
         self.causes.ended.clear();
-        self.causes.repeating = None;
+        self.causes.cancelled.clear();
+        self.causes.may_repeat = false;
     }
 
     /// Looks up the request key, if the request has one.
@@ -273,7 +274,7 @@ impl Fold {
                     None => queues.sender(&cx)?.map(|task| queues.origin_from(task)),
                     usual => usual,
                 };
-                self.causes.repeating = queues.repeating_source(&cx, usual.map(|origin| origin.parent));
+                self.causes.may_repeat = queues.may_repeat(&cx, usual.map(|origin| origin.parent));
                 self.causes.usual = usual;
             }
             _ => {}

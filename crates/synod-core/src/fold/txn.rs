@@ -9,6 +9,7 @@ use crate::codec::put_bytes;
 use crate::effort::{EFFORT_MAX, Effort};
 use crate::ids::Index;
 use crate::machine::{Done, Verdict};
+use crate::machines::queue;
 use crate::machines::{schedule, space as verbs};
 use crate::refusal::{self, Refusal};
 use crate::registry::Command;
@@ -86,6 +87,16 @@ impl Fold {
         });
         let ended: Vec<(usize, Vec<Origin>)> = ended.collect();
         self.causes.ended.extend(ended.iter().flat_map(|(_, origins)| origins));
+        let finishes = |n: usize| {
+            matches!(parts[n], Command::Queue(queue::Command::Finish(_) | queue::Command::FinishAll(_)))
+                && self.settings().rules().holds_repeats()
+        };
+        let finished = ended.iter().filter(|(n, _)| finishes(*n)).flat_map(|(_, origins)| origins);
+        let cancelled: Vec<_> = finished
+            .map(|origin| origin.parent)
+            .filter(|task| self.machines.queue.misses_cancel(*task))
+            .collect();
+        self.causes.cancelled.extend(cancelled);
         ended
     }
 

@@ -321,14 +321,12 @@ tables! {
     } later {
         /// The tasks below this number are from before a restore; 0 without one.
         restored_below: Cell<u64>,
-        /// The tasks that they have pushed and that wait for a person, with their sources.
-        repeats: Table<Serial>,
-        /// The sources that have done all that was lost.
-        caught_up: Ordered<Serial>,
+        /// The tasks that they have pushed, and that wait for a person.
+        repeats: Ordered<Serial>,
         /// What stands for the numbers of children in their idempotency keys.
         key_bases: Table<[u8; 16]>,
-        /// How many children the steps of their parents have forgotten.
-        forgotten_children: Table<u32>,
+        /// How many equal children there were, by parent, its restarts, and a hash of their content.
+        spawns: Map<(Serial, (u32, u64)), u64>,
     }
 }
 

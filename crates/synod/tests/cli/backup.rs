@@ -101,7 +101,8 @@ fn a_child_has_the_key_of_its_lost_twin_in_the_shell_and_in_rust() {
     let spawn = |house: &House| {
         let held = house.ask("queue claim top --as heron")["tasks"][0].take();
         let (task, fence) = (&held["task"], &held["fence"]);
-        house.ask(&format!("queue push pay --parent {task} --fence {fence} --step pay --as heron"))["task"]
+        house.ask(&format!("queue push pay --parent {task} --fence {fence} --step pay --input 1 --as heron"))
+            ["task"]
             .take()
     };
     let print = ["charge", "--", "sh", "-c", "echo $SYNOD_STEP_KEY"];

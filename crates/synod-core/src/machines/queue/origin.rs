@@ -100,6 +100,11 @@ impl Queues {
         }
     }
 
+    /// Whether a task with labels or an account has yet to learn of its cancel. A follow-up of its finish is then no compensation.
+    pub(crate) fn misses_cancel(&self, task: Serial) -> bool {
+        self.owes_cancel(task) && (self.account_of(task).is_some() || !self.labels(task).is_empty())
+    }
+
     /// The origin of the tasks that this one leads to.
     pub(crate) fn origin_from(&self, parent: Serial) -> Origin {
         let above = self.tables.origins.get(parent);

@@ -1,11 +1,11 @@
 //! What the tasks from before a restore lead to. The lost node may have carried that out, and a new number would give it new idempotency keys.
 //!
-//! A spawned child takes its keys from the step that spawns it, so it gets the same ones again.
-//! A pushed task has no such place, and the fold cannot compare contents. So it waits for a person:
+//! A spawned child takes its keys from its parent and from the checksum of its content, so the same work gets the same ones again.
+//! A push has no checksum, and the fold cannot read a payload that may be erased. So it waits for a person:
 //!
 //! ```text
-//!   requests were lost ─▶ an older task pushes ─▶ the new task waits ─▶ question ─▶ yes: it runs; its source has caught up
-//!                                                                               └─▶ no: it is cancelled; the next one asks again
+//!   requests were lost ─▶ an older task pushes ─▶ the new task waits ─▶ question ─▶ yes: it runs
+//!                                                                               └─▶ no: it is cancelled
 //! ```
 
 use super::*;
@@ -20,42 +20,44 @@ const QUESTION: &str = "tasks from before a restore have pushed new ones, which 
 impl Queues {
     /// What stands for the number of a new child in its keys. Workers of release 0.3 would not use it.
     ///
-    /// No two tasks get the same: a step spawns again only after its child was forgotten, and that is counted.
-    pub(super) fn key_base_of_child(
-        &self,
+    /// The step is left out: a run that is repeated may spawn in another order, or only a part. Equal children are counted, so no two get the same.
+    pub(super) fn next_key_base(
+        &mut self,
         cx: &Context<'_>,
         parent: Serial,
         push: &Push<'_>,
     ) -> Option<[u8; 16]> {
-        if !cx.settings.rules().holds_repeats() || cx.settings.common_step_keys == 0 {
-            return None;
-        }
+        let is_used = cx.settings.rules().holds_repeats() && cx.settings.common_step_keys == 1;
+        let input = push.input.filter(|_| is_used)?;
+        let (restarts, bytes) = (self.run(parent).restarts, push.body.map_or(0, |body| body.len));
         let above = self.key_base(parent).unwrap_or_else(|| parent.to_string().into());
-        let forgotten = self.tables.forgotten_children.get(parent).copied().unwrap_or(0);
-        let path = crate::steps::path(push.inside, push.step?, push.occurrence.unwrap_or(1).into());
-        let hash =
-            blake3::hash(format!("{above} {forgotten} {} {}{path}", push.queue.len(), push.queue).as_bytes());
-        hash.as_bytes().first_chunk().copied()
+        let mut content = blake3::Hasher::new();
+        let numbers = format!("{above} {restarts} {input} {bytes}");
+        for text in [&numbers, push.queue, push.account.unwrap_or_default()].iter().chain(&push.labels) {
+            content.update(&(text.len() as u64).to_le_bytes()).update(text.as_bytes());
+        }
+        let place = (parent, (restarts, u64::from_le_bytes(*content.finalize().as_bytes().first_chunk()?)));
+        self.forget_spawns(parent, (restarts, 0));
+        let count = self.tables.spawns.get(&place).map_or(1, |count| count + 1);
+        self.tables.spawns.put(place, count);
+        content.update(&count.to_le_bytes()).finalize().as_bytes().first_chunk().copied()
+    }
+
+    fn forget_spawns(&mut self, parent: Serial, below: (u32, u64)) {
+        let earlier = self.tables.spawns.range((parent, (0, 0))..(parent, below));
+        for place in earlier.map(|(place, _)| *place).collect::<Vec<_>>() {
+            self.tables.spawns.del(&place);
+        }
     }
 
     pub(super) fn key_base(&self, task: Serial) -> Option<Box<str>> {
         self.tables.key_bases.get(task).map(|base| format!("{:032x}", u128::from_be_bytes(*base)).into())
     }
 
-    /// Counts a child that its step has forgotten or replaced, once a child of this task has had such keys.
-    pub(super) fn count_forgotten_child(&mut self, parent: Serial) {
-        if let Some(count) = self.tables.forgotten_children.edit(parent) {
-            *count += 1;
-        }
-    }
-
     /// From now on, the tasks that exist are restored ones.
     pub(super) fn note_restore(&mut self, now: Millis, settings: &Settings, out: &mut Out) {
         if !self.tables.tasks.is_empty() {
             self.tables.restored_below.set(out.serial + 1);
-        }
-        for task in self.tables.caught_up.iter().collect::<Vec<_>>() {
-            self.tables.caught_up.del(task);
         }
         // These leases are of no use, or would not end after the refusal of a step.
         let ends =
@@ -79,22 +81,19 @@ impl Queues {
         }
     }
 
-    /// The task that a push comes from, if it may repeat what it has done before a restore. If none is named, each one that the caller holds counts.
-    pub(crate) fn repeating_source(&self, cx: &Context<'_>, parent: Option<Serial>) -> Option<Serial> {
+    /// Whether a push comes from a task that may repeat what it has done before a restore. If none is named, each one that the caller holds counts.
+    pub(crate) fn may_repeat(&self, cx: &Context<'_>, parent: Option<Serial>) -> bool {
         let below = Serial(*self.tables.restored_below.get());
         if below.0 == 0 || cx.settings.hold_after_restore == 0 {
-            return None;
+            return false;
         }
         let sources = match (parent, cx.causes.and_then(|causes| causes.named)) {
             (None, None) if !cx.deferred => self.held_by(cx.caller.agent),
             (parent, named) => parent.into_iter().chain(named).collect(),
         };
         let ended = cx.causes.into_iter().flat_map(|causes| &causes.ended).map(|origin| origin.parent);
-        let repeats = |source: &Serial| {
-            !self.tables.caught_up.has(*source)
-                && self.owners_of(*source).chain([*source]).any(|task| task < below)
-        };
-        sources.into_iter().chain(ended).find(repeats).or(cx.causes.and_then(|causes| causes.repeating))
+        let repeats = |source: Serial| self.owners_of(source).chain([source]).any(|task| task < below);
+        sources.into_iter().chain(ended).any(repeats) || cx.causes.is_some_and(|causes| causes.may_repeat)
     }
 
     /// Lets a new task keep the keys of a lost one, or else holds it if there may be one.
@@ -105,13 +104,10 @@ impl Queues {
         key_base: Option<[u8; 16]>,
         out: &mut Out,
     ) {
-        if let Some((base, parent)) = key_base.zip(parent) {
+        if let Some(base) = key_base {
             self.tables.key_bases.put(task, base);
-            if !self.tables.forgotten_children.has(parent) {
-                self.tables.forgotten_children.put(parent, 0);
-            }
-        } else if let Some(source) = self.repeating_source(cx, parent) {
-            self.tables.repeats.put(task, source);
+        } else if self.may_repeat(cx, parent) {
+            self.tables.repeats.put(task);
             self.ask_about_repeats(out);
         }
     }
@@ -123,22 +119,15 @@ impl Queues {
         }
     }
 
-    /// Follows the answer. A source whose push was not done has passed the point that the lost node had reached.
+    /// Follows the answer.
     pub(super) fn decide_repeats(&mut self, yes: bool, cx: &Context<'_>, out: &mut Out) {
-        let held: Vec<_> = self.tables.repeats.iter().map(|(task, source)| (task, *source)).collect();
-        for (task, source) in held {
-            if !self.tables.repeats.has(task) {
+        for task in self.tables.repeats.iter().collect::<Vec<_>>() {
+            if !self.tables.repeats.del(task) {
                 continue;
             }
             if !yes {
                 self.cancel_one(task, Some("a person said no after a restore"), cx.now(), cx.settings, out);
-                continue;
-            }
-            self.tables.repeats.del(task);
-            if self.tables.tasks.has(source) {
-                self.tables.caught_up.put(source);
-            }
-            if self.state_of(task) == Some(State::Waiting)
+            } else if self.state_of(task) == Some(State::Waiting)
                 && self.advance(task, cx.now(), out) == State::Ready
             {
                 out.event(&TaskReady { task });
@@ -149,8 +138,7 @@ impl Queues {
     /// Deletes these rows of a deleted task.
     pub(super) fn forget_repeats(&mut self, task: Serial) {
         self.tables.key_bases.del(task);
-        self.tables.forgotten_children.del(task);
-        self.tables.caught_up.del(task);
+        self.forget_spawns(task, (u32::MAX, u64::MAX));
     }
 
     /// Sentences about a held task, or about the question.
@@ -164,11 +152,9 @@ impl Queues {
         if task != question {
             return;
         }
+        say("later pushes are held too; if your payments have keys of their own, end that with `synod space set hold_after_restore 0`".into());
         let mut queues: BTreeMap<&str, Vec<Serial>> = BTreeMap::new();
-        self.tables
-            .repeats
-            .iter()
-            .for_each(|(held, _)| queues.entry(self.queue_of(held)).or_default().push(held));
+        self.tables.repeats.iter().for_each(|held| queues.entry(self.queue_of(held)).or_default().push(held));
         for (queue, held) in queues {
             let named = held.iter().take(NAMED_MAX).map(Serial::to_string).collect::<Vec<_>>().join(" ");
             say(match held.len() {
@@ -186,7 +172,7 @@ impl Queues {
         let bases: BTreeMap<_, _> = self.tables.key_bases.iter().map(|(task, base)| (base, task)).collect();
         assert_eq!(bases.len(), self.tables.key_bases.len(), "no two tasks have the same keys");
         assert!(bases.into_values().all(|task| self.tables.tasks.has(task)), "only tasks have keys");
-        for (task, _) in self.tables.repeats.iter() {
+        for task in self.tables.repeats.iter() {
             let state = self.state_of(task);
             assert!(matches!(state, Some(State::Waiting | State::Parked)), "held task {task} is {state:?}");
         }

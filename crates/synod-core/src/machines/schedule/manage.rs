@@ -67,7 +67,7 @@ impl Schedules {
             agent: cx.caller.name.clone(),
             rank: cx.rank,
             origin: cx.causes.and_then(|causes| causes.usual),
-            repeating: cx.causes.and_then(|causes| causes.repeating),
+            may_repeat: cx.causes.is_some_and(|causes| causes.may_repeat),
         });
         out.event(&FiredByHand { schedule: fire.schedule, agent: &cx.caller.name });
         self.ask_again(key, |doubt| Doubt { was_fired: true, ..doubt }, out);

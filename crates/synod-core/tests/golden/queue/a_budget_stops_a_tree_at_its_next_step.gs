@@ -21,7 +21,7 @@
   queue.suspended {"task":2}
 {"state":"waiting","over":[],"cancelling":false}
   queue.claimed {"task":4,"fence":5,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":5,"attempt":1,"until":31000,"priority":100,"key_base":"c45f741075a5d87fc52634e918512d10"}]}
+{"tasks":[{"task":4,"fence":5,"attempt":1,"until":31000,"priority":100}]}
   agent.met {"agent":"owner","id":6}
 {"budget":"10 tokens"}
   fleet.spent {"agent":"heron","tokens":10,"cost":0,"seconds":0,"calls":0}
@@ -39,4 +39,4 @@
   fleet.refilled {"of":"task","name":"2"}
   queue.ready {"task":4}
   queue.claimed {"task":4,"fence":8,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100,"steps":1,"limited":1,"key_base":"c45f741075a5d87fc52634e918512d10"}]}
+{"tasks":[{"task":4,"fence":8,"attempt":1,"until":31000,"priority":100,"steps":1,"limited":1}]}

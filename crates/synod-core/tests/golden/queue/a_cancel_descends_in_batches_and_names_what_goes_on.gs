@@ -25,12 +25,12 @@
   queue.pushed {"queue":"other","task":5,"state":"ready"}
 {"task":5,"state":"ready","existing":false}
   queue.claimed {"task":4,"fence":6,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":6,"attempt":1,"until":31000,"priority":100,"key_base":"c45f741075a5d87fc52634e918512d10"}]}
+{"tasks":[{"task":4,"fence":6,"attempt":1,"until":31000,"priority":100}]}
   queue.pushed {"queue":"q","task":7,"state":"ready"}
   queue.stepped {"task":4,"kind":"child","name":"grandchild"}
 {"task":7,"state":"ready","existing":false,"order":1}
   queue.claimed {"task":7,"fence":8,"agent":"heron","attempt":1}
-{"tasks":[{"task":7,"fence":8,"attempt":1,"until":31000,"priority":100,"key_base":"cf0e3d06877d7909a597480614e9670e"}]}
+{"tasks":[{"task":7,"fence":8,"attempt":1,"until":31000,"priority":100}]}
   queue.pushed {"queue":"q","task":9,"state":"ready"}
   queue.stepped {"task":7,"kind":"child","name":"last"}
 {"task":9,"state":"ready","existing":false,"order":1}

@@ -36,7 +36,7 @@
   queue.suspended {"task":2}
 {"state":"waiting","over":[],"cancelling":false}
   queue.claimed {"task":4,"fence":6,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":6,"attempt":1,"until":31000,"priority":100,"key_base":"e9bda5c18f6e2a8363db0dd3fa24b299"}]}
+{"tasks":[{"task":4,"fence":6,"attempt":1,"until":31000,"priority":100}]}
   fleet.spent {"agent":"heron","tokens":0,"cost":300,"seconds":0,"calls":0}
   queue.stepped {"task":4,"kind":"step","name":"look"}
 {"until":31000,"existing":false,"order":3,"reopened":[],"cancelling":false}
@@ -58,7 +58,7 @@
   queue.retried {"task":4}
 {"task":4,"state":"ready","existing":true,"order":1}
   queue.claimed {"task":4,"fence":9,"agent":"heron","attempt":1}
-{"tasks":[{"task":4,"fence":9,"attempt":1,"until":31000,"priority":100,"steps":1,"key_base":"e9bda5c18f6e2a8363db0dd3fa24b299"}]}
+{"tasks":[{"task":4,"fence":9,"attempt":1,"until":31000,"priority":100,"steps":1}]}
   queue.finished {"task":4}
 {"state":"done","tasks":[]}
 {"state":"leased","over":[0],"after":0,"cancelling":false}

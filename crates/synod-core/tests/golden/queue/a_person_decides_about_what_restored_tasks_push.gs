@@ -24,7 +24,7 @@
   agent.met {"agent":"wren","id":100000008}
 {"tasks":[]}
 {"state":"waiting","because":["a task from before a restore has led to it, so it may have run in the lost data; cancel it if so, and answer question 100000006 in `synod inbox`"],"next":0}
-{"state":"parked","because":["it was parked at 00:00:01 UTC with a question for a person: tasks from before a restore have pushed new ones, which may have run in the lost data and would pay again; see them with `synod why` on this question, and cancel those that were done; shall the others run?","answer with `synod answer 100000006 1` (run them) or `synod answer 100000006 2` (cancel them)","held in `mail`: 100000005 100000007"],"next":0}
+{"state":"parked","because":["it was parked at 00:00:01 UTC with a question for a person: tasks from before a restore have pushed new ones, which may have run in the lost data and would pay again; see them with `synod why` on this question, and cancel those that were done; shall the others run?","answer with `synod answer 100000006 1` (run them) or `synod answer 100000006 2` (cancel them)","later pushes are held too; if your payments have keys of their own, end that with `synod space set hold_after_restore 0`","held in `mail`: 100000005 100000007"],"next":0}
 
 # A no cancels them, and the question is not one to retry.
 > owner queue.answer {"task":100000006,"answer":"cancel them","choice":2}

@@ -141,3 +141,46 @@ stale: task 2 was cancelled; stop working on it, or give its worker a grace peri
 stale: task 26 was cancelled; stop working on it, or give its worker a grace period to compensate
   queue.pushed {"queue":"late","task":27,"state":"ready"}
 {"task":27,"state":"ready","existing":false}
+
+# A task with a grace period may finish before it learns of its cancel, but its chain ends.
+> owl queue.push {"queue":"chain","labels":["tenant=4"]}
+> stork queue.claim {"queue":"chain"}
+> stork queue.annotate {"task":$t,"fence":$f,"cancel_grace_ms":500}
+> owl queue.cancel {"tasks":[$t]}
+> stork space.txn {"commands":[{"queue.finish":{"task":$t,"fence":$f}},{"queue.push":{"queue":"chain"}}]}
+> ask queue.why {"task":$t}
+---
+  queue.pushed {"queue":"chain","task":28,"state":"ready"}
+{"task":28,"state":"ready","existing":false}
+  agent.met {"agent":"stork","id":29}
+  queue.claimed {"task":28,"fence":30,"agent":"stork","attempt":1}
+{"tasks":[{"task":28,"fence":30,"attempt":1,"until":31000,"priority":100}]}
+{"state":"leased","missing":[]}
+  queue.progressed {"task":28}
+{"tasks":[28],"ended":[],"left":[],"compensating":[28]}
+  queue.finished {"task":28}
+  queue.pushed {"queue":"chain","task":31,"state":"ready"}
+  queue.cancelled {"task":31}
+{"replies":[{"state":"done","tasks":[]},{"task":31,"state":"cancelled","existing":false}]}
+{"state":"cancelled","because":["cancelled at 00:00:01 UTC; retry it with `synod queue retry 31`"],"next":0}
+
+# What it pushes once it knows is its compensation.
+> owl queue.push {"queue":"chain","labels":["tenant=4"]}
+> stork queue.claim {"queue":"chain"}
+> stork queue.annotate {"task":$t,"fence":$f,"cancel_grace_ms":500}
+> owl queue.cancel {"tasks":[$t]}
+> stork queue.suspend {"task":$t,"fence":$f,"waits":[{"cancel":true}]}
+> stork space.txn {"commands":[{"queue.finish":{"task":$t,"fence":$f}},{"queue.push":{"queue":"refunds"}}]}
+---
+  queue.pushed {"queue":"chain","task":32,"state":"ready"}
+{"task":32,"state":"ready","existing":false}
+  queue.claimed {"task":32,"fence":33,"agent":"stork","attempt":1}
+{"tasks":[{"task":32,"fence":33,"attempt":1,"until":31000,"priority":100}]}
+{"state":"leased","missing":[]}
+  queue.progressed {"task":32}
+{"tasks":[32],"ended":[],"left":[],"compensating":[32]}
+  queue.stepped {"task":32,"kind":"cancel","name":"(cancel)"}
+{"state":"leased","over":[0],"after":0,"cancelling":false}
+  queue.cancelled {"task":32}
+  queue.pushed {"queue":"refunds","task":34,"state":"ready"}
+{"replies":[{"state":"cancelled","tasks":[]},{"task":34,"state":"ready","existing":false}]}

@@ -24,7 +24,7 @@
   queue.suspended {"task":2}
 {"state":"waiting","over":[],"cancelling":false}
   queue.claimed {"task":4,"fence":5,"agent":"wren","attempt":1}
-{"tasks":[{"task":4,"fence":5,"attempt":1,"until":31000,"priority":100,"key_base":"1a75def98c4861e20c8835c0881328ef"}]}
+{"tasks":[{"task":4,"fence":5,"attempt":1,"until":31000,"priority":100}]}
   queue.parked {"task":4,"question":"Refund 5?"}
 {"state":"parked"}
 {"records":[{"cursor":"0.0.0.6711028425","kind":"state","state":"waiting","stall":{"because":["it needs no worker while it waits for its child 4"],"questions":[{"task":4,"question_id":1,"question":"Refund 5?","options":[],"details":{"order":7},"schema":{"type":"string"}}]}}],"next":"0.0.0.6711028425","waiting":false,"ended":false}
@@ -32,7 +32,7 @@
   queue.answered {"task":4}
 {"state":"ready"}
   queue.claimed {"task":4,"fence":7,"agent":"wren","attempt":1}
-{"tasks":[{"task":4,"fence":7,"attempt":1,"until":31000,"priority":100,"answer":"yes","answered_by":"heron","answered_as":"owner","asked":"Refund 5?","key_base":"1a75def98c4861e20c8835c0881328ef"}]}
+{"tasks":[{"task":4,"fence":7,"attempt":1,"until":31000,"priority":100,"answer":"yes","answered_by":"heron","answered_as":"owner","asked":"Refund 5?"}]}
   queue.parked {"task":4,"question":"Refund 5000?"}
 {"state":"parked"}
 conflict: question 1 of task 4 was answered, withdrawn or has timed out; see `synod why 4`

@@ -10,7 +10,7 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use synod_client::steps::{DELETED, PASSED, REPLACED};
+use synod_client::steps::{DELETED, GIVEN_UP, PASSED, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -85,7 +85,7 @@ async fn without_repeats(
     let mut left = Vec::new();
     for task in tasks {
         let because = if force { String::new() } else { why(space, task).await? };
-        match [PASSED, DELETED].into_iter().find(|what| because.contains(what)) {
+        match [PASSED, DELETED, GIVEN_UP].into_iter().find(|what| because.contains(what)) {
             Some(what) => refused.push(format!(
                 "task {task}: its parent {what}; unless that has made up for it, add `--force`"
             )),
@@ -191,6 +191,9 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         let named: Vec<_> = compensating.iter().map(u64::to_string).collect();
         text += &format!(" (still compensating: {})", show::some(&named, 20, ", "));
         json["compensating"] = json!(compensating);
+        show::note(
+            "what these push until they end is not cancelled, because it may be a refund; check it with `synod queue list` and the same filters",
+        );
     }
     match &refused[..] {
         [] => place.say(json, text),

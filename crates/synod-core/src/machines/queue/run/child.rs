@@ -61,10 +61,7 @@ impl Queues {
                 "task {parent} is {DEPTH_MAX} levels below the first task, the maximum; push this task without `step`"
             )));
         }
-        if replaced.is_some() {
-            self.count_forgotten_child(parent);
-        }
-        let key_base = self.key_base_of_child(cx, parent, push);
+        let key_base = self.next_key_base(cx, parent, push);
         let pushed = self.add(cx, queue, push.queue, new, key_base, out)?;
         let details = Details { child: Some(pushed.task), ..Details::default() };
         let row = StepRow::open(StepKind::Child, name, push.occurrence, cx.now()).with(details);

@@ -254,7 +254,6 @@ impl Queues {
         if let Some(child) = row.child() {
             self.tables.spawned.del((task, child, number));
             self.unpin(child);
-            self.count_forgotten_child(task);
         }
         self.with_run(task, |run| run.steps -= 1);
         self.dismiss(task, row.text_bytes(), row.result);

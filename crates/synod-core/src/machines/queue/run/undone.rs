@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::{DELETED, OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
+use synod_values::steps::{DELETED, GIVEN_UP, OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -115,8 +115,17 @@ impl Queues {
     fn doubted_parent(&self, task: Serial) -> Option<(Serial, &'static str)> {
         match self.tables.owners.get(task)?.parent {
             parent if !self.tables.tasks.has(parent) => Some((parent, DELETED)),
+            parent if self.is_given_up_with(task, parent) => Some((parent, GIVEN_UP)),
             _ => Some((self.passed_by(task)?, PASSED)),
         }
+    }
+
+    /// Whether a task was cancelled with a parent that has ended, and may have compensated.
+    fn is_given_up_with(&self, task: Serial, parent: Serial) -> bool {
+        let has_compensated = || self.has_given_up(parent) || self.opened(parent).follows_cancel(parent);
+        self.state_of(task) == Some(State::Cancelled)
+            && matches!(self.state_of(parent), Some(State::Dead | State::Cancelled))
+            && has_compensated()
     }
 
     /// The descendants that have yet to compensate, and those that became done after their parent had given up on them.
