@@ -212,6 +212,8 @@ enum Done {
     Trim(u64),
     /// Short work on the log.
     Log(Work),
+    /// Ends the writer.
+    Close,
     Nothing,
 }
 
@@ -241,6 +243,7 @@ pub struct Writer {
     places: VecDeque<(u64, Position)>,
     /// Called after each flush of entries.
     wake: Wake,
+    is_closed: bool,
 }
 
 impl Journal {
@@ -262,8 +265,13 @@ impl Journal {
         state.flushed = state.last();
         let (state, (jobs, inbox)) = (Arc::new(Mutex::new(state)), mpsc::channel());
         let (waiting, (bell, rung)) = (VecDeque::new(), tokio::sync::mpsc::channel(1));
-        let writer = Writer { log, state: state.clone(), jobs: inbox, bell: rung, waiting, places, wake };
-        Ok((Journal { state, jobs, bell }, writer))
+        let journal = Journal { state: state.clone(), jobs, bell };
+        Ok((journal, Writer { log, state, jobs: inbox, bell: rung, waiting, places, wake, is_closed: false }))
+    }
+
+    /// Lets the writer finish its jobs and release the log, although requests may still hold clones.
+    pub fn close(&self) {
+        let _ = self.record(Vec::new(), Done::Close);
     }
 
     /// The entry for the space in a record of the journal's log, if it has one.
@@ -415,12 +423,12 @@ fn place(places: &mut VecDeque<(u64, Position)>, index: u64, position: Position)
 }
 
 impl Writer {
-    /// Writes until the journal is dropped, on a thread of the runtime's pool while there is work. Returns a fault that makes the log unusable.
+    /// Writes until the journal is closed or dropped, on a thread of the runtime's pool while there is work. Returns a fault that makes the log unusable.
     pub async fn run(mut self) -> Result<(), Fault> {
         loop {
             let is_open = self.bell.recv().await.is_some();
             let write = move || match self.drain() {
-                Ok(()) if is_open => Ok(Some(self)),
+                Ok(()) if is_open && !self.is_closed => Ok(Some(self)),
                 drained => drained.and_then(|()| self.log.close()).map(|()| None),
             };
             match tokio::task::spawn_blocking(write).await {
@@ -435,7 +443,9 @@ impl Writer {
 
     /// Writes until there has been nothing to write for a moment.
     fn drain(&mut self) -> Result<(), Fault> {
-        while let Ok(job) = self.jobs.recv_timeout(LINGER) {
+        while !self.is_closed
+            && let Ok(job) = self.jobs.recv_timeout(LINGER)
+        {
             self.waiting.push_back(job);
             while !self.work()? {
                 // Entries are not acknowledged, so the leader sends no more.
@@ -491,6 +501,7 @@ impl Writer {
                 Done::Saved(saved) => drop(saved.send(())),
                 Done::Trim(first) => self.trim(first, begins)?,
                 Done::Log(work) => work(&mut *self.log)?,
+                Done::Close => self.is_closed = true,
                 Done::Nothing => {}
             }
         }

@@ -20,14 +20,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use synod_log::Log;
-use synod_raft::{Group, Options, Wake};
+use synod_raft::{Group, Journal, Options, Wake};
 use tokio::task::JoinHandle;
 
 /// How long the journal of a deleted space may take to close.
 const CLOSING: Duration = Duration::from_secs(5);
 
-/// The task that writes a journal, if the group has one.
-pub type Writing = Option<JoinHandle<()>>;
+/// The journal of a group and the task that writes it, if the group has one.
+pub type Writing = Option<(Journal, JoinHandle<()>)>;
 
 pub struct Running {
     pub group: Arc<dyn Group>,
@@ -219,9 +219,10 @@ impl Cluster {
         self.wait(async move { group.stop().await }).map(|()| writing)
     }
 
-    /// Waits until the journal of a stopped group is closed. Blocks.
-    pub fn await_closed(&self, writing: Writing) -> io::Result<()> {
-        if let Some(writing) = writing {
+    /// Closes the journal of a stopped group. Blocks.
+    pub fn close_journal(&self, writing: Writing) -> io::Result<()> {
+        if let Some((journal, writing)) = writing {
+            journal.close();
             let _ = self.wait(async move { tokio::time::timeout(CLOSING, writing).await })?;
         }
         Ok(())

@@ -218,7 +218,7 @@ impl Node {
     /// Opens a space that has arrived, or was closed. As at the start, one that fails is not served.
     pub(crate) fn reopen_space(&self, name: &str) -> io::Result<()> {
         self.open_space(name, false).map(drop).map_err(|error| {
-            let why = io::Error::other(error.brief());
+            let why = io::Error::other(Self::not_served_message(name, &error));
             locked(&self.not_served).entry(name.to_owned()).or_insert(Arc::new(error));
             why
         })
@@ -244,7 +244,7 @@ impl Node {
             shared.weight.set(&shared.memory, 0);
         }
         if let Some((cluster, journal)) = self.cluster.as_ref().zip(journal) {
-            cluster.await_closed(journal)?;
+            cluster.close_journal(journal)?;
         }
         then()?;
         locked(&self.not_served).remove(name);
@@ -272,5 +272,16 @@ mod tests {
         node.remove_space("idle").unwrap();
         go_on.send(()).unwrap();
         assert!(told.recv().is_err(), "the files of a deleted space were used");
+    }
+
+    #[test]
+    fn a_space_opens_again_while_a_request_still_holds_its_old_group() {
+        let dir = tempfile::tempdir().unwrap();
+        crate::operate::offline::init(dir.path(), &"127.0.0.1:1".into()).unwrap();
+        let node = Node::open(Config::new(dir.path())).unwrap();
+        node.create("busy").unwrap();
+        let _held = node.cluster.as_ref().unwrap().group("busy").unwrap();
+        node.close_space("busy", || Ok(())).unwrap();
+        node.reopen_space("busy").unwrap();
     }
 }

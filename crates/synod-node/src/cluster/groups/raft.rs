@@ -61,7 +61,7 @@ impl Cluster {
                 on_fault(&format!("space `{space}`: {fault}"));
             }
         }) as Work);
-        let is_new = journal.is_empty();
+        let (writing, is_new) = ((journal.clone(), writing), journal.is_empty());
         // A copy of the space, whose place the journal does not know yet.
         let given = given.filter(|given| !journal.has(given));
         let why = match options.taken {
