@@ -171,9 +171,12 @@ fn a_busy_connection_waits_and_goes_on_with_any_request() {
         wire
     });
     let claim = api.post("/v1/default/queue/claim", r#"{"queue":"q","wait_ms":30000}"#);
-    let until = |claimers: u64| {
+    let stats = api.get("/v1/default/queue/stats?queue=q");
+    let mut other = Wire::open(api.addr);
+    let mut until = |claimers: u64| {
         let end = Instant::now() + Duration::from_secs(20);
-        while call(&api, "/v1/default/queue/stats", r#"{"queue":"q"}"#)["claimers"] != claimers {
+        // The queue does not exist before the first claim arrives.
+        while other.send(&stats).response().json()["claimers"] != claimers {
             assert!(Instant::now() < end, "the queue does not get {claimers} claimers");
             std::thread::yield_now();
         }
