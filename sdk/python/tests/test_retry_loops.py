@@ -273,3 +273,35 @@ def test_a_loop_whose_items_keep_their_records_goes_on(client: Client, form: For
     with working(client, form(handle)):
         assert ended(client, client.queue.push("work", backoff_ms=0).task).state == "done"
     assert sorted(paid) == [0, 1, 2]
+
+
+@pytest.mark.parametrize("again", range(3))
+@pytest.mark.parametrize("has_arguments", [False, True])
+def test_a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again(
+    client: Client, again: int, has_arguments: bool
+) -> None:
+    faults, paid, begun = {2}, list[int](), [threading.Event() for _ in range(3)]
+
+    def pay(item: int) -> None:
+        begun[item].set()
+        if item in faults:
+            raise OSError(f"{faults.pop()} is busy")
+        paid.append(item)
+
+    async def handle(task: Any) -> None:
+        async def branch(item: int) -> None:
+            await task.step(f"price {item}", lambda: not item or begun[item - 1].wait(30))
+            await task.step("pay", *((pay, item) if has_arguments else (lambda: pay(item),)))
+
+        for error in filter(None, await asyncio.gather(*map(branch, range(3)), return_exceptions=True)):
+            raise error
+
+    task = client.queue.push("work", attempts_max=1).task
+    with working(client, handle):
+        ended(client, task)
+        client.queue.retry([task], again=[f"price {again}"], keep=True)
+        shown = ended(client, task)
+    if shown.state == "done":
+        assert paid == [0, 1, 2]
+    else:
+        assert (again < 2, SAID in shown.history[-1].reason, paid) == (True, True, [0, 1])

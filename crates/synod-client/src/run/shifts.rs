@@ -12,12 +12,13 @@
 //! - The run makes the other call later, or makes calls with its name outside of handlers.
 //! - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 //! - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
+//! - Its record has followed a result that an operator has forgotten, and another branch is still repeating that step.
 //! - A call has the input of a record that another call has got.
 //! - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 
 use super::machine::{Call, Key};
 use crate::verbs::queue::full::StepsStep;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use synod_values::steps;
 
 /// Its shift does harm only if a new step uses the number, and not if it only sets a pause.
@@ -49,6 +50,8 @@ pub struct Shifts {
     repeats: HashSet<Key>,
     /// Those that had failed, the oldest first. An operator has asked for the others.
     mended: Vec<Key>,
+    /// The others, by the numbers of their forgotten records.
+    forgotten: BTreeMap<u64, Key>,
     /// The position of the first call with each name, and of the last one with each stem.
     firsts: HashMap<String, usize>,
     lasts: HashMap<String, usize>,
@@ -116,7 +119,7 @@ impl Shifts {
     pub fn check(
         &mut self,
         records: &Records,
-        Call { key, input, .. }: &Call,
+        Call { key, input, seen, .. }: &Call,
         is_alone: bool,
     ) -> Option<Shift> {
         if is_idle(key) {
@@ -128,6 +131,9 @@ impl Shifts {
         if record.is_some_and(|it| it.reopened || self.is_out_of_turn && it.tries.is_some()) {
             self.repeats.insert(key.clone());
             self.mended.extend(record.filter(|it| it.restarts < Some(steps::FORGOTTEN)).map(|_| key.clone()));
+        }
+        if let Some(restarts) = record.and_then(|it| it.restarts).filter(|it| *it >= steps::FORGOTTEN) {
+            self.forgotten.insert(u64::from(u32::MAX).saturating_sub(restarts), key.clone());
         }
         let first = *self.firsts.entry(name.clone()).or_insert(self.made.len());
         self.lasts.insert(stem(key), self.made.len());
@@ -141,6 +147,9 @@ impl Shifts {
             && record.is_some_and(|record| self.is_swapped(records, key, record))
         {
             return Some(Shift::Now(steps::shifted(name, &repeat.name, repeat.occurrence)));
+        }
+        if let Some(step) = record.and_then(|record| self.overtaken(records, key, record, *seen)) {
+            return Some(Shift::Now(steps::shifted(name, &step.name, step.occurrence)));
         }
         let is_other = input.is_some() && record.and_then(|it| it.input) != *input;
         let older = |input| self.older.get(&(name.clone(), input)).cloned();
@@ -190,6 +199,14 @@ impl Shifts {
         let is_open = self.is_parallel && !self.openers.contains(&key.name) && key.name != self.last_name;
         let over = (is_open && is_repeated(records, key)).then(|| self.followed(records, record)).flatten();
         over.is_some_and(|over| over.name == self.last_name && !self.made.contains(&over))
+    }
+
+    /// The step whose forgotten result a record has followed, if another branch has not got the new one yet.
+    fn overtaken(&mut self, records: &Records, key: &Key, record: &StepsStep, seen: u64) -> Option<Key> {
+        let step = self.forgotten.range(..=place(record)).next_back()?.1.clone();
+        let is_open = records.get(&step).is_some_and(|it| it.reopened || it.order > Some(seen));
+        let is_taken = is_open && self.is_parallel && step != *key && is_repeated(records, key);
+        (is_taken && self.followed(records, record).is_none()).then_some(step)
     }
 
     /// Looks at a call whose record is older than an outcome that the scope has got.

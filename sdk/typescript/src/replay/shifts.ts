@@ -10,6 +10,7 @@
 // - The run makes the other call later, or makes calls with its name outside of handlers.
 // - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 // - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
+// - Its record has followed a result that an operator has forgotten, and another branch is still repeating that step.
 // - A call has the input of a record that another call has got.
 // - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 //
@@ -52,6 +53,8 @@ export class Shifts {
   private readonly repeats = new Map<string, Identity>();
   /** Those that had failed, the oldest first. An operator has asked for the others. */
   private readonly mended: Identity[] = [];
+  /** The others, by the numbers of their forgotten records. */
+  private readonly forgotten = new Map<number, Identity>();
   /** The position of the first call with each name, and of the last one with each stem. */
   private readonly firsts = new Map<string, number>();
   private readonly lasts = new Map<string, number>();
@@ -96,6 +99,7 @@ export class Shifts {
     this.forked = name;
     if (record?.reopened || (records.isOutOfTurn && record?.tries)) this.repeats.set(id, call);
     if (this.repeats.has(id) && (record?.restarts ?? 0) < FORGOTTEN) this.mended.push(call);
+    if (record?.restarts && record.restarts >= FORGOTTEN) this.forgotten.set(2 ** 32 - 1 - record.restarts, call);
     if (!this.firsts.has(name)) this.firsts.set(name, this.made.size);
     this.lasts.set(stemOf(name), this.made.size);
     this.isOutOfTurn = records.isOutOfTurn || this.repeats.size > 0;
@@ -106,6 +110,8 @@ export class Shifts {
     if (isByInput(call) || (isAdapted && this.isParallel)) return undefined;
     const [repeat] = this.repeats.values();
     if (repeat && record && this.isSwapped(records, record)) return reasonFor(name, repeat);
+    const overtaken = record && this.overtaken(records, call, record);
+    if (overtaken) return reasonFor(name, overtaken);
     if (!this.newest) return undefined;
     const isOther = input !== undefined && record?.input !== input;
     if (isOther && this.older.has(`${input} ${name}`)) return this.older.get(`${input} ${name}`);
@@ -142,6 +148,15 @@ export class Shifts {
     const isOpen = this.isParallel && !this.openers.has(record.name) && record.name !== this.lastName;
     const over = isOpen && isRepeated(records, record) ? this.followed(records, record) : undefined;
     return over?.name === this.lastName && !this.made.has(idOf(over));
+  }
+
+  /** The step whose forgotten result a record has followed, if another branch has not got the new one yet. */
+  private overtaken(records: Records, call: Call, record: Shown): Identity | undefined {
+    if (!this.isParallel || !this.forgotten.size || !isRepeated(records, record) || this.followed(records, record))
+      return undefined;
+    const step = this.forgotten.get(Math.max(...[...this.forgotten.keys()].filter((old) => old <= placeOf(record))));
+    const repeat = step && records.byId.get(idOf(step));
+    return repeat && repeat !== record && (repeat.reopened || repeat.order! > call.seen) ? step : undefined;
   }
 
   /** Looks at a call whose record is older than an outcome that the scope has got. */

@@ -154,3 +154,46 @@ fn a_script_with_one_name_for_all_calls_stops_at_the_command_that_has_run_before
     assert!(house.ask(&format!("queue show {task}")).to_string().contains(SAID));
     assert_eq!(house.lines("calls"), ["b1", "b2", "a1"]);
 }
+
+#[test]
+fn a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again() {
+    for again in 0..3 {
+        let (house, paid, is_down) = (&House::open(), &Mutex::new(Vec::new()), &Mutex::new(true));
+        let space = house.space().agent("heron");
+        let task = house.ask("queue push q --attempts-max 1")["task"].to_string();
+        let begun = &tokio::sync::watch::Sender::new(0);
+        let price = |item: u32| async move {
+            begun.subscribe().wait_for(|count| *count >= item).await.unwrap();
+            Ok(())
+        };
+        let pay = |item: u32| async move {
+            begun.send_modify(|count| *count += 1);
+            if item == 2 && std::mem::take(&mut *is_down.lock().unwrap()) {
+                return Err(Failure::new("busy"));
+            }
+            paid.lock().unwrap().push(item);
+            Ok(())
+        };
+        let function = |run: Run| async move {
+            let run = &run;
+            let branch = |item: u32| async move {
+                run.step(&format!("price {item}"), |_| price(item)).await?;
+                run.step("pay", |_| pay(item)).await
+            };
+            let (a, b, c) = tokio::join!(branch(0), branch(1), branch(2));
+            a.and(b).and(c)
+        };
+        let attempt = || {
+            block(async {
+                let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+                space.queue().run(claimed, function).await.unwrap();
+            })
+        };
+        attempt();
+        house.json(&["queue", "retry", &task, "--again", &format!("price {again}"), "--keep"]);
+        attempt();
+        let is_stopped = house.ask(&format!("queue show {task}")).to_string().contains(SAID);
+        let due: &[u32] = if again < 2 { &[0, 1] } else { &[0, 1, 2] };
+        assert_eq!((is_stopped, &paid.lock().unwrap()[..]), (again < 2, due));
+    }
+}

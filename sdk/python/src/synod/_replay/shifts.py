@@ -10,6 +10,7 @@ That alone says nothing, because the other call may be the handler of the failur
 - The run makes the other call later, or makes calls with its name outside of handlers.
 - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
+- Its record has followed a result that an operator has forgotten, and another branch is still repeating that step.
 - A call has the input of a record that another call has got.
 - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 
@@ -73,6 +74,8 @@ class Shifts:
         self._repeats: dict[Key, None] = {}
         self._mended: list[Key] = []
         """Those that had failed, the oldest first. An operator has asked for the others."""
+        self._forgotten: dict[int, Key] = {}
+        """The others, by the numbers of their forgotten records."""
         self._firsts: dict[str, int] = {}
         self._lasts: dict[str, int] = {}
         """The position of the first call with each name, and of the last one with each stem."""
@@ -120,6 +123,8 @@ class Shifts:
         if record.get("reopened") or (records.is_out_of_turn and "tries" in record):
             self._repeats[key] = None
             self._mended += [key] * (record.get("restarts", 0) < FORGOTTEN)
+        if record.get("restarts", 0) >= FORGOTTEN:
+            self._forgotten[2**32 - 1 - record["restarts"]] = key
         self._lasts[_stem(key.name)] = len(self._made)
         first = self._firsts.setdefault(key.name, len(self._made))
         self._is_out_of_turn = records.is_out_of_turn or bool(self._repeats)
@@ -131,6 +136,8 @@ class Shifts:
             return None
         if has_order and self._is_swapped(records, key, record):
             return _reason(key, next(iter(self._repeats)))
+        if has_order and (overtaken := self._overtaken(records, call, record)):
+            return _reason(key, overtaken)
         if is_other and (key.name, call.input) in self._older:
             return self._older[key.name, call.input]
         jump = self._jumps.get(key.name)
@@ -177,6 +184,15 @@ class Shifts:
         is_open = self._is_parallel and self._repeats and record and key.name not in self._openers
         over = self._followed(records, key, record) if is_open and _is_repeated(records, key) else None
         return bool(over and over.name == self._last_name != key.name and over not in self._made)
+
+    def _overtaken(self, records: Records, call: Call, record: Fields) -> Key | None:
+        """Return the step whose forgotten result a record has followed, if another branch still repeats it."""
+        is_open = self._is_parallel and record and _is_repeated(records, call.key)
+        old = max((number for number in self._forgotten if is_open and number <= _place(record)), default=None)
+        if old is None or self._forgotten[old] == call.key or self._followed(records, call.key, record):
+            return None
+        repeat = records.by_key.get(self._forgotten[old], {})
+        return self._forgotten[old] if repeat.get("reopened") or repeat.get("order", 0) > call.seen else None
 
     def _take_older(self, records: Records, key: Key, record: Fields, reason: str) -> str | None:
         """Look at a call whose record is older than an outcome that the scope has got."""
