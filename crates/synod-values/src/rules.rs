@@ -343,6 +343,11 @@ impl Rules {
         self.0 >= 31
     }
 
+    /// The retry of a saga that has died of a failed child lets the cancel that it has kept go before that failure.
+    pub fn delivers_kept_cancels(self) -> bool {
+        self.0 >= 31
+    }
+
     /// A conflict among the commands of a schedule is an unmet condition only if it is about a revision.
     pub fn tells_conflicts_from_conditions(self) -> bool {
         self.0 >= 31

@@ -1114,3 +1114,33 @@ def test_a_retry_by_label_leaves_out_the_children_of_a_saga_that_has_compensated
     said = subprocess.run([SYNOD, *words], capture_output=True, text=True, check=False)
     assert "has ended without it" in said.stderr
     assert [task.state for task in client.queue.list(queue="suppliers")] == ["cancelled"]
+
+
+@both
+@pytest.mark.parametrize("is_nested", [False, True])
+@pytest.mark.parametrize("is_strict", [False, True])
+def test_a_saga_that_has_died_of_its_child_compensates_for_a_later_cancel(
+    client: Client, form: Form, is_nested: bool, is_strict: bool
+) -> None:
+    books = list[str]()
+
+    async def ship(task: Any, wait: Any) -> None:
+        await wait(task.gather([await wait(task.spawn("parcels", attempts_max=1))]))
+
+    async def order(task: Any, wait: Any) -> None:
+        await wait(task.step("debit", books.append, "debit"))
+        try:
+            await (wait(task.step("ship", form(ship), task)) if is_nested else ship(task, wait))
+        except synod.TaskCancelled:
+            await wait(task.step("refund", books.append, "refund"))
+            raise
+
+    top = client.queue.push("work", backoff_ms=0).task
+    with (
+        working(client, form(order), strict=is_strict, cancel_grace=600),
+        working(client, lambda _: (books.append("parcel"), fail()), "parcels"),
+    ):
+        assert ended(client, top).state == "dead"
+        client.queue.cancel([top])
+        client.queue.retry([top])
+        assert (ended(client, top).state, books) == ("cancelled", ["debit", "parcel", "refund"])

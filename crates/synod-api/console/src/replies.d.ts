@@ -1191,6 +1191,7 @@ export interface QueueList {
   cost_min?: number;
   failed?: boolean;
   brief?: boolean;
+  compensations?: boolean;
 }
 
 export interface QueueStats {

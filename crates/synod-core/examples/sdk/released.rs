@@ -42,7 +42,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "SuspendReply", "news left_ms cancelling"),
     ("queue", "EmitChunk", "inside"),
     ("queue", "ShowReply", "question_id details schema exclusive account labels asked"),
-    ("queue", "List", "label since until exclusive cost_min failed brief"),
+    ("queue", "List", "label since until exclusive cost_min failed brief compensations"),
     ("space", "Redact", "more"),
     ("agent", "Report", "blocked"),
     ("agent", "ReportReply", "blocked"),

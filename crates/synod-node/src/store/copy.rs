@@ -29,7 +29,7 @@ pub use crate::operate::stopped::Stopped as Still;
 pub use crate::submit::backup::hold_redactions;
 pub use bucket::{Bucket, Objects, Write};
 pub use files::{Listed, as_part, of_part};
-pub use folder::{Folder, Kept, Manifest};
+pub use folder::{Folder, Kept, MANIFEST, Manifest};
 pub use restore::{Restored, restore, restored};
 
 pub use crate::support::stamp::now_ms as now;

@@ -105,6 +105,7 @@ fn list_of(state: queue::State, holder: Option<&str>) -> queue::List<'_> {
         cost_min: None,
         failed: false,
         brief: false,
+        compensations: false,
     }
 }
 

@@ -176,7 +176,7 @@ impl Queues {
         let cancelled = cx.causes.map_or(&[][..], |causes| &causes.cancelled);
         if let Some(Origin { parent, .. }) = origin.filter(|origin| cancelled.contains(&origin.parent)) {
             let why = format!("task {parent} had been cancelled when it pushed this one");
-            self.cancel_one(id, Some(&why), cx.now(), cx.settings, out);
+            self.cancel_for(id, &why, cx.now(), cx.settings, out);
             state = State::Cancelled;
         }
         Ok(Pushed { task: id, state, existing: false, order: None })

@@ -13,7 +13,7 @@
 //! - Only unfinished tasks wait for exclusive keys. Only they and lingering leases hold them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks, signals and entries.
 //!
-//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `again` (retries, restarts), `undone`, `handled`, `outdated` and `doubts` (what a retry refuses and asks), `show`, `check`.
+//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `refunds` (what a cancel by label leaves), `again` (retries, restarts), `undone`, `handled`, `outdated` and `doubts` (what a retry refuses and asks), `show`, `check`.
 
 mod again;
 mod cancel;
@@ -30,6 +30,7 @@ mod output;
 mod pack;
 mod question;
 mod redone;
+mod refunds;
 mod reopen;
 mod rows;
 mod seal;
@@ -47,6 +48,7 @@ mod withdrawn;
 
 pub(super) use cancel::UNFOLLOWED;
 pub(super) use question::check_details;
+pub(super) use refunds::Refunds;
 pub(super) use reopen::{Reopening, Sequel, unhandled};
 pub(super) use rows::{
     Awaits, ChunkRow, Course, EntryRow, Owner, Run, SignalRow, StepRow, Transcribed, Used,

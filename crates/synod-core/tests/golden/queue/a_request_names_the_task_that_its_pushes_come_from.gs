@@ -162,7 +162,7 @@ stale: task 26 was cancelled; stop working on it, or give its worker a grace per
   queue.pushed {"queue":"chain","task":31,"state":"ready"}
   queue.cancelled {"task":31}
 {"replies":[{"state":"done","tasks":[]},{"task":31,"state":"cancelled","existing":false}]}
-{"state":"cancelled","because":["cancelled at 00:00:01 UTC; retry it with `synod queue retry 31`"],"next":0}
+{"state":"cancelled","because":["cancelled at 00:00:01 UTC; retry it with `synod queue retry 31`","cancelled: task 28 had been cancelled when it pushed this one"],"next":0}
 
 # What it pushes once it knows is its compensation.
 > owl queue.push {"queue":"chain","labels":["tenant=4"]}
@@ -172,15 +172,15 @@ stale: task 26 was cancelled; stop working on it, or give its worker a grace per
 > stork queue.suspend {"task":$t,"fence":$f,"waits":[{"cancel":true}]}
 > stork space.txn {"commands":[{"queue.finish":{"task":$t,"fence":$f}},{"queue.push":{"queue":"refunds"}}]}
 ---
-  queue.pushed {"queue":"chain","task":32,"state":"ready"}
-{"task":32,"state":"ready","existing":false}
-  queue.claimed {"task":32,"fence":33,"agent":"stork","attempt":1}
-{"tasks":[{"task":32,"fence":33,"attempt":1,"until":31000,"priority":100}]}
+  queue.pushed {"queue":"chain","task":33,"state":"ready"}
+{"task":33,"state":"ready","existing":false}
+  queue.claimed {"task":33,"fence":34,"agent":"stork","attempt":1}
+{"tasks":[{"task":33,"fence":34,"attempt":1,"until":31000,"priority":100}]}
 {"state":"leased","missing":[]}
-  queue.progressed {"task":32}
-{"tasks":[32],"ended":[],"left":[],"compensating":[32]}
-  queue.stepped {"task":32,"kind":"cancel","name":"(cancel)"}
+  queue.progressed {"task":33}
+{"tasks":[33],"ended":[],"left":[],"compensating":[33]}
+  queue.stepped {"task":33,"kind":"cancel","name":"(cancel)"}
 {"state":"leased","over":[0],"after":0,"cancelling":false}
-  queue.cancelled {"task":32}
-  queue.pushed {"queue":"refunds","task":34,"state":"ready"}
-{"replies":[{"state":"cancelled","tasks":[]},{"task":34,"state":"ready","existing":false}]}
+  queue.cancelled {"task":33}
+  queue.pushed {"queue":"refunds","task":35,"state":"ready"}
+{"replies":[{"state":"cancelled","tasks":[]},{"task":35,"state":"ready","existing":false}]}

@@ -88,7 +88,7 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
             "this data directory belongs to a turn of `synod keep`; ask a person to start the node",
         ));
     }
-    if data.join("backup.json").exists() && !data.join("spaces").exists() {
+    if data.join(synod_node::node::copy::MANIFEST).exists() && !data.join("spaces").exists() {
         let data = data.display();
         return Err(Failure::usage(format!(
             "{data} is a backup; make a data directory of it with: synod restore {data} --data NEW-DIRECTORY"

@@ -9,7 +9,7 @@ use crate::cli::grammar;
 use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use synod_client::steps::{DELETED, GIVEN_UP, PASSED, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
@@ -49,23 +49,23 @@ pub fn is_meant(matches: &ArgMatches) -> bool {
     matches.contains_id("matching")
 }
 
-/// The tasks to name.
+/// The tasks that match and have one of these further filters, each with its parent.
 async fn find(
     space: &synod_client::Space,
-    states: &[&str],
     matches: &ArgMatches,
-) -> Result<Vec<u64>, Failure> {
+    filters: impl IntoIterator<Item = Value>,
+) -> Result<BTreeMap<u64, Option<u64>>, Failure> {
     let time = |name| matches.word(name).map(|word| words::whole(name, word)).transpose();
-    let mut filter = json!({"label": matches.word("label"), "queue": matches.word("queue"), "since": time("since")?, "until": time("until")?});
-    let mut found = BTreeSet::new();
-    for state in states {
-        filter["state"] = json!(state);
-        let mut pages = Pages::new(space, "queue", "list", "tasks", filter.clone());
+    let mut found = BTreeMap::new();
+    for mut filter in filters {
+        ["label", "queue"].into_iter().for_each(|name| filter[name] = json!(matches.word(name)));
+        (filter["since"], filter["until"]) = (json!(time("since")?), json!(time("until")?));
+        let mut pages = Pages::new(space, "queue", "list", "tasks", filter);
         while let Some(page) = pages.next().await? {
-            found.extend(page.iter().filter_map(|task| task["task"].as_u64()));
+            found.extend(page.iter().filter_map(|it| Some((it["task"].as_u64()?, it["parent"].as_u64()))));
         }
     }
-    Ok(found.into_iter().collect())
+    Ok(found)
 }
 
 async fn why(space: &synod_client::Space, task: u64) -> Result<String, Failure> {
@@ -95,26 +95,8 @@ async fn without_repeats(
     Ok(left)
 }
 
-/// Those of the new tasks that the cancelled runs have pushed, and that are no part of a compensation.
-async fn followers(
-    space: &synod_client::Space,
-    new: Vec<u64>,
-    left: &BTreeSet<u64>,
-    compensating: &BTreeSet<u64>,
-) -> Result<Vec<u64>, Failure> {
-    let (mut followers, mut spared) = (Vec::new(), compensating.clone());
-    for task in new {
-        let parent = match space.call("queue", "show", &json!({"task": task})).await {
-            Err(synod_client::Error::Refused(_)) => None,
-            shown => shown?["parent"].as_u64(),
-        };
-        match parent {
-            Some(parent) if spared.contains(&parent) && !left.contains(&task) => drop(spared.insert(task)),
-            Some(_) => followers.push(task),
-            None => {}
-        }
-    }
-    Ok(followers)
+fn named<'t>(tasks: impl IntoIterator<Item = &'t u64>) -> String {
+    show::some(&tasks.into_iter().map(u64::to_string).collect::<Vec<_>>(), 20, ", ")
 }
 
 /// Retries or cancels them, parents first.
@@ -128,12 +110,24 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     let (space, state) = (place.space()?, matches.word("state"));
     let mut fields: Value = serde_json::from_str(&words::object(spec, matches)?)
         .map_err(|error| Failure::usage(format!("the arguments are no JSON: {error}")))?;
-    let mut tasks = find(&space, state.as_ref().map_or(usual, std::slice::from_ref), matches).await?;
+    let states = state.as_ref().map_or(usual, std::slice::from_ref);
+    let is_by_label = name == "cancel" && matches.word("label").is_some();
+    let spares = is_by_label && matches.word("queue").is_none() && !matches.is("force");
+    // The refunds are listed last, so that none is new to that list.
+    let select = async || {
+        let mut found = find(&space, matches, states.iter().map(|state| json!({"state": state}))).await?;
+        let refunds =
+            find(&space, matches, spares.then(|| json!({"state": state, "compensations": true}))).await?;
+        found.retain(|task, _| !refunds.contains_key(task));
+        Ok::<_, Failure>((found, refunds.into_keys().collect::<Vec<_>>()))
+    };
+    let (found, mut left) = select().await?;
+    let mut tasks: Vec<u64> = found.into_keys().collect();
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
     if name == "retry" {
         tasks = without_repeats(&space, tasks, matches.is("force"), &mut refused).await?;
     }
-    let (mut compensating, mut left, mut tried) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let (mut compensating, mut tried) = (BTreeSet::new(), BTreeSet::new());
     for round in 1.. {
         tried.extend(tasks.iter().copied());
         let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
@@ -148,10 +142,8 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             match space.call("queue", name, &fields).await {
                 Ok(reply) => {
                     changed.extend(reply["tasks"].as_array().into_iter().flatten().cloned());
-                    let numbers =
-                        |name: &str| reply[name].as_array().into_iter().flatten().filter_map(Value::as_u64);
-                    compensating.extend(numbers("compensating"));
-                    left.extend(numbers("left"));
+                    let going_on = reply["compensating"].as_array().into_iter().flatten();
+                    compensating.extend(going_on.filter_map(Value::as_u64));
                 }
                 // One task must not keep the others back.
                 Err(synod_client::Error::Refused(_)) if batch.len() > 1 => {
@@ -164,11 +156,14 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             }
             progress.tell(|| format!("{done} {} of {} tasks", changed.len(), tried.len()));
         }
-        if name == "retry" || state.is_some() || matches.word("label").is_none() {
+        if !is_by_label || state.is_some() {
             break;
         }
-        let new = find(&space, usual, matches).await?.into_iter().filter(|task| !tried.contains(task));
-        tasks = followers(&space, new.collect(), &left, &compensating).await?;
+        // A new task without a parent does not come from the cancelled runs.
+        let found;
+        (found, left) = select().await?;
+        tasks =
+            found.into_iter().filter(|it| it.1.is_some() && !tried.contains(&it.0)).map(|it| it.0).collect();
         if round == ROUNDS_MAX {
             refused.extend(
                 tasks
@@ -180,7 +175,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             break;
         }
     }
-    if changed.is_empty() && refused.is_empty() {
+    if changed.is_empty() && refused.is_empty() && left.is_empty() {
         return Err(Failure::nothing(format!(
             "no task that matches can be {done}; see `synod queue list` with the same filters"
         )));
@@ -188,12 +183,16 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     let (mut text, mut json) =
         (format!("{done} {}", counted(changed.len(), "task")), json!({"tasks": changed}));
     if !compensating.is_empty() {
-        let named: Vec<_> = compensating.iter().map(u64::to_string).collect();
-        text += &format!(" (still compensating: {})", show::some(&named, 20, ", "));
+        text += &format!(" (still compensating: {})", named(&compensating));
         json["compensating"] = json!(compensating);
         show::note(
             "what these push until they end is not cancelled, because it may be a refund; check it with `synod queue list` and the same filters",
         );
+    }
+    if !left.is_empty() {
+        text += &format!(" and left {} running, which may undo the work of a saga", named(&left));
+        json["left"] = json!(left);
+        show::note("a saga cancels its own children; cancel any other task that is no refund by its number");
     }
     match &refused[..] {
         [] => place.say(json, text),

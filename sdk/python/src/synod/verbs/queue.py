@@ -2073,6 +2073,7 @@ class Queue(Handle):
         cost_min: int | str | None = None,
         failed: bool = False,
         brief: bool = False,
+        compensations: bool = False,
     ) -> ListReply:
         """List tasks by queue, state and holder.
 
@@ -2094,8 +2095,9 @@ class Queue(Handle):
             cost_min: Only tasks that have cost at least this much with their children, in thousandths of a cent.
             failed: Only tasks that are dead, or that have a failed attempt and have not ended.
             brief: Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.
+            compensations: Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after its cancel or a failure. With `label`, the saga has that label too.
         """
-        return self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until, exclusive=exclusive, cost_min=cost_min, failed=failed or None, brief=brief or None)
+        return self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until, exclusive=exclusive, cost_min=cost_min, failed=failed or None, brief=brief or None, compensations=compensations or None)
 
     def stats(
         self,
@@ -2712,9 +2714,10 @@ class AsyncQueue(AsyncHandle):
         cost_min: int | str | None = None,
         failed: bool = False,
         brief: bool = False,
+        compensations: bool = False,
     ) -> ListReply:
         """List tasks by queue, state and holder. See `Queue.list`."""
-        return await self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until, exclusive=exclusive, cost_min=cost_min, failed=failed or None, brief=brief or None)
+        return await self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until, exclusive=exclusive, cost_min=cost_min, failed=failed or None, brief=brief or None, compensations=compensations or None)
 
     async def stats(
         self,

@@ -25,6 +25,7 @@ impl Queues {
         let resumes = !self.is_cancelling(task);
         if !resumes {
             self.tables.winding_up.put(task);
+            self.put_cancel_first(task, rules);
         }
         if resumes && self.has_compensated(task) {
             return Err(refusal::conflict(format!(

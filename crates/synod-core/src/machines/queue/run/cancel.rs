@@ -114,6 +114,21 @@ impl Queues {
         }
     }
 
+    /// Takes back the failures of children that a run has not acted on. They are not repeated after its cancel, and would end it again.
+    pub(super) fn put_cancel_first(&mut self, task: Serial, rules: Rules) {
+        if !(rules.delivers_kept_cancels() && self.owes_cancel(task) && self.course(task).has_passed_cancel) {
+            return;
+        }
+        let rows = || self.steps_after(task, 0);
+        let seen = rows().map(|(number, row)| row.seen.unwrap_or(number)).max();
+        let failed = rows().filter(|(_, row)| row.child().is_some() && row.has_failed() && row.order > seen);
+        for number in failed.map(|(number, _)| number).collect::<Vec<_>>() {
+            if let Some(row) = self.tables.steps.edit(&(task, number)) {
+                row.order = None;
+            }
+        }
+    }
+
     pub(crate) fn is_cancelling(&self, task: Serial) -> bool {
         self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
     }
