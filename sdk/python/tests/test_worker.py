@@ -525,11 +525,14 @@ def test_every_task_is_done_once_while_workers_and_node_are_killed(node: Any, cl
 FOLLOW = """
 import { Synod } from "synod";
 const synod = new Synod();
-const lock = await synod.lock.hold("src/**", { ttlMs: 2_000 });
+const lock = await synod.lock.hold("src/**", { ttlMs: 9_000 });
 for await (const { body } of synod.topic.subscribe("news", { from: "start" })) {
   await synod.kv.put("read", body);
   if (body === 3) break;
 }
+// The last restart moves the end of the lock once, so the third one comes from a renewal.
+for (const ends = new Set(); ends.size < 3; await new Promise((next) => setTimeout(next, 50)))
+  ends.add((await synod.lock.list()).locks[0].until);
 await synod.withOptions({ ifLock: ["src/**", lock.fence] }).kv.put("read", "all");
 await lock.release();
 """
