@@ -344,7 +344,13 @@ impl Rules {
     }
 
     /// The retry of a saga that has died of a failed child lets the cancel that it has kept go before that failure.
+    /// A second cancel does not reach the children of a compensation, and a cancelled task with labels or an account keeps its delay.
     pub fn delivers_kept_cancels(self) -> bool {
+        self.0 >= 31
+    }
+
+    /// The new result of a step that `again` has named keeps that mark, and `again` is refused inside of a step with a result.
+    pub fn marks_repeated_results(self) -> bool {
         self.0 >= 31
     }
 

@@ -11,7 +11,7 @@ from test_sagas import SAGA, fail
 from test_steps import ended, happens
 from workers import working
 
-from synod import Client, Task, TaskCancelled
+from synod import Client, FatalError, Task, TaskCancelled
 
 
 def cancel(client: Client, *words: str, label: str = "order=1") -> Any:
@@ -28,26 +28,34 @@ def states(client: Client, queue: str) -> list[str]:
     return [task.state for task in client.queue.list(queue=queue)]
 
 
-@pytest.mark.parametrize("trouble", ["cancel", "failure", "timeout"])
-@pytest.mark.parametrize("is_raised", [False, True])
-def test_a_pushed_refund_and_its_follow_up_are_left(client: Client, trouble: str, is_raised: bool) -> None:
+def tick(task: Task[Any]) -> None:
+    """The node orders pushes and steps by their milliseconds."""
+    task.step("tick", time.sleep, 0.002)
+
+
+@pytest.mark.parametrize("trouble", ["cancel", "failure", "timeout", "own"])
+@pytest.mark.parametrize("steps", [0, 12])
+def test_a_pushed_refund_and_its_follow_up_are_left(client: Client, trouble: str, steps: int) -> None:
     def order(task: Task[Any]) -> None:
         push(task, "letters")
-        task.step("later", time.sleep, 0.002)  # The node orders pushes and steps by their milliseconds.
+        tick(task)
         try:
             if trouble == "failure":
                 task.step("send", fail)
-            task.receive("delivered", timeout=0 if trouble == "timeout" else None)
-        except (OSError, TaskCancelled):
+            if task.receive("decision", timeout=0 if trouble == "timeout" else None) == "withdrawn":
+                raise FatalError("withdrawn")
+        except (OSError, TaskCancelled, FatalError):
+            for _ in range(1 + steps):
+                tick(task)
             push(task, "refunds", "kind=refund")
-            if is_raised:
+            if steps or trouble == "own":
                 raise
 
     top = client.queue.push("work", labels=["order=1"], attempts_max=1).task
     with working(client, order, **SAGA):
-        if trouble == "cancel":
+        if trouble in ("cancel", "own"):
             happens(client, "suspended", top)
-            client.queue.cancel([top])
+            client.queue.cancel([top]) if trouble == "cancel" else client.queue.signal(top, "decision", "withdrawn")
         ended(client, top)
     refund = client.queue.list(queue="refunds").tasks[0].task
     assert cancel(client)["left"] == [refund]
@@ -55,9 +63,93 @@ def test_a_pushed_refund_and_its_follow_up_are_left(client: Client, trouble: str
 
     with working(client, lambda task: task.client.queue.push("receipts").task, "refunds"):
         receipt = ended(client, refund).result
-    assert cancel(client) == {"tasks": [], "left": [receipt]}
+    assert cancel(client)["left"] == [receipt]
     assert f"left {receipt} running" in run(client, "queue", "cancel", "--label", "order=1").stdout
     assert cancel(client, label="kind=refund") == {"tasks": [receipt]}
+
+
+def test_a_refund_outlasts_the_records_of_its_saga(client: Client) -> None:
+    faults = [fail]
+
+    def order(task: Task[Any]) -> None:
+        task.step("debit", time.sleep, 0.002)
+        try:
+            task.step("send", lambda: faults and faults.pop()())
+        except OSError:
+            push(task, "refunds")
+            tick(task)
+            raise
+        push(task, "letters")
+        tick(task)
+        task.receive("delivered")
+
+    top = client.queue.push("work", labels=["order=1"]).task
+    with working(client, order, **SAGA):
+        ended(client, top)
+        run(client, "queue", "retry", top, "--from", "debit", "--force").check_returncode()
+        happens(client, "suspended", top)
+    cancel(client)
+    assert (states(client, "letters"), states(client, "refunds")) == (["cancelled"], ["ready"])
+
+
+def test_a_second_cancel_does_not_reach_the_child_of_a_compensation(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        try:
+            task.receive("delivered")
+        except TaskCancelled:
+            task.gather([task.spawn("refunds")])
+            raise
+
+    top = client.queue.push("work", labels=["order=1"]).task
+    waits = (event for event in client.events(after="0", event="queue.suspended"))
+    with working(client, order, **SAGA):
+        for _ in range(2):
+            next(waits)
+            cancel(client)
+            client.queue.cancel([top])
+        assert states(client, "refunds") == ["ready"]
+        with working(client, lambda _: None, "refunds"):
+            assert (ended(client, top).state, states(client, "refunds")) == ("cancelled", ["done"])
+
+
+@pytest.mark.parametrize("words", [[], ["--state", "dead"]])
+def test_a_dead_saga_is_named_and_compensates_at_its_retry(client: Client, words: list[str]) -> None:
+    faults = [fail]
+
+    def order(task: Task[Any]) -> None:
+        try:
+            task.step("debit", lambda: faults and faults.pop()())
+            task.receive("delivered")
+        except TaskCancelled:
+            push(task, "refunds")
+            raise
+
+    top = client.queue.push("work", labels=["order=1"], attempts_max=1).task
+    with working(client, order, **SAGA):
+        assert ended(client, top).state == "dead"
+        assert cancel(client, *words) == {"tasks": [], "dead": [top]}
+        client.queue.retry([top])
+        assert (ended(client, top).state, states(client, "refunds")) == ("cancelled", ["ready"])
+
+
+def test_a_retry_keeps_delays_and_skips_the_follow_ups_of_a_compensated_saga(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        push(task, "letters")
+        tick(task)
+        with suppress(TaskCancelled):
+            task.receive("delivered")
+        task.step("refund", lambda: None)
+
+    top = client.queue.push("work", labels=["order=1"]).task
+    later = client.queue.push("balance", labels=["order=1"], delay_ms=3_600_000).task
+    due = client.queue.show(later).at
+    with working(client, order, **SAGA):
+        happens(client, "suspended", top)
+        cancel(client)
+        ended(client, top)
+    assert "ended without it" in run(client, "queue", "retry", "--label", "order=1", "--state", "cancelled").stderr
+    assert (states(client, "letters"), states(client, "balance")) == (["cancelled"], ["waiting"])
+    assert client.queue.show(later).at == due
 
 
 @pytest.mark.parametrize("words", [["--force"], ["--queue", "refunds"]])
@@ -75,19 +167,15 @@ def test_a_shielded_child_is_left_to_its_saga(client: Client, words: list[str]) 
         assert ended(client, refund).state == "cancelled"
 
 
-def test_ordinary_children_and_later_pushes_are_cancelled(client: Client) -> None:
+def test_ordinary_children_and_pushes_are_cancelled(client: Client) -> None:
     def batch(task: Task[Any]) -> None:
-        with suppress(OSError):
-            task.step("look", fail)
-        for item in range(10):
-            task.step(f"item {item}", lambda: None)
-        task.step("later", time.sleep, 0.002)  # The node orders pushes and steps by their milliseconds.
         push(task, "letters")
+        tick(task)
         task.gather([task.spawn("parts")])
 
     top = client.queue.push("work", labels=["order=1"]).task
     with working(client, batch, **SAGA):
-        next(event for event in client.events(after="0", event="queue.pushed") if event.data["queue"] == "parts")
-        cancel(client)
+        happens(client, "suspended", top)
+        assert "left" not in cancel(client)
         assert ended(client, top).state == "cancelled"
     assert states(client, "letters") + states(client, "parts") == ["cancelled"] * 2

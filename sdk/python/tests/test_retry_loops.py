@@ -16,7 +16,7 @@ import pytest
 from test_steps import Form, ended
 from workers import both, working
 
-from synod import Client, Task
+from synod import Client, SynodError, Task
 
 SEEDS = 2_000 if os.environ.get("SYNOD_LONG") else 100
 HARD = [1_000]
@@ -277,8 +277,9 @@ def test_a_loop_whose_items_keep_their_records_goes_on(client: Client, form: For
 
 @pytest.mark.parametrize("again", range(3))
 @pytest.mark.parametrize("has_arguments", [False, True])
+@pytest.mark.parametrize("between", range(3))
 def test_a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again(
-    client: Client, again: int, has_arguments: bool
+    client: Client, again: int, has_arguments: bool, between: int
 ) -> None:
     faults, paid, begun = {2}, list[int](), [threading.Event() for _ in range(3)]
 
@@ -291,6 +292,8 @@ def test_a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again(
     async def handle(task: Any) -> None:
         async def branch(item: int) -> None:
             await task.step(f"price {item}", lambda: not item or begun[item - 1].wait(30))
+            for nth in range(between):
+                await task.step(f"hold {item} {nth}", lambda: None)
             await task.step("pay", *((pay, item) if has_arguments else (lambda: pay(item),)))
 
         for error in filter(None, await asyncio.gather(*map(branch, range(3)), return_exceptions=True)):
@@ -300,8 +303,21 @@ def test_a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again(
     with working(client, handle):
         ended(client, task)
         client.queue.retry([task], again=[f"price {again}"], keep=True)
+        ended(client, task)
+        # By now the new price may be recorded.
+        client.queue.retry([task])
         shown = ended(client, task)
     if shown.state == "done":
         assert paid == [0, 1, 2]
     else:
         assert (again < 2, SAID in shown.history[-1].reason, paid) == (True, True, [0, 1])
+
+
+def test_a_step_inside_of_a_result_is_repeated_only_with_it(client: Client) -> None:
+    prices = [70, 999]
+    with working(client, lambda task: task.step("leg", lambda: task.step("price", prices.pop))):
+        ended(client, task := client.queue.push("work").task)
+        with pytest.raises(SynodError, match="add `--again 'leg'`"):
+            client.queue.retry([task], again=["leg#1/price"], keep=True)
+        client.queue.retry([task], again=["leg#1/price", "leg"], keep=True)
+        assert ended(client, task).result == 70

@@ -137,14 +137,15 @@ test("the branches of a pool do not get each other's payments", async (context) 
   assert.deepEqual([history?.at(-1)?.reason?.includes("each other's records"), paid], [true, ["pay 1"]]);
 });
 
-for (const again of [0, 1, 2])
-  test(`a branch does not take the payment of one whose price is read again: ${again}`, async (context) => {
+for (const [again, holds] of [0, 1, 2].flatMap((item) => [[item, 0], [item, 1]]))
+  test(`a branch does not take the payment of one whose price is read again: ${again}, ${holds}`, async (context) => {
     const { synod } = connect();
     const [faults, paid] = [new Set([2]), /** @type {number[]} */ ([])];
     const begun = [latch(), latch(), latch()];
     working(context, synod, async (task) => {
       const branches = [0, 1, 2].map(async (item) => {
         await task.step(`price ${item}`, () => begun[item - 1]?.opened);
+        if (holds) await task.step(`hold ${item}`, () => 0);
         await task.step("pay", () => {
           begun[item]?.open();
           if (faults.delete(item)) throw new Error("busy");
@@ -157,6 +158,9 @@ for (const again of [0, 1, 2])
     const { task } = await synod.queue.push("work", null, { attemptsMax: 1 });
     await ended(synod, task);
     await synod.queue.retry([task], { again: [`price ${again}`], keep: true });
+    await ended(synod, task);
+    // By now the new price may be recorded.
+    await synod.queue.retry([task]);
     const { state, history } = await ended(synod, task);
     if (again === 2) assert.deepEqual([state, paid], ["done", [0, 1, 2]]);
     else assert.deepEqual([history?.at(-1)?.reason?.includes("each other's records"), paid], [true, [0, 1]]);

@@ -12,7 +12,7 @@
 //! - The run makes the other call later, or makes calls with its name outside of handlers.
 //! - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 //! - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
-//! - Its record has followed a result that an operator has forgotten, and another branch is still repeating that step.
+//! - Its record lies behind a result that an operator has forgotten, and another branch is still repeating that step.
 //! - A call has the input of a record that another call has got.
 //! - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 
@@ -201,12 +201,13 @@ impl Shifts {
         over.is_some_and(|over| over.name == self.last_name && !self.made.contains(&over))
     }
 
-    /// The step whose forgotten result a record has followed, if another branch has not got the new one yet.
+    /// The step that holds up the branch of a record, because an operator has forgotten its result.
     fn overtaken(&mut self, records: &Records, key: &Key, record: &StepsStep, seen: u64) -> Option<Key> {
-        let step = self.forgotten.range(..=place(record)).next_back()?.1.clone();
-        let is_open = records.get(&step).is_some_and(|it| it.reopened || it.order > Some(seen));
-        let is_taken = is_open && self.is_parallel && step != *key && is_repeated(records, key);
-        (is_taken && self.followed(records, record).is_none()).then_some(step)
+        let is_open = |step: &&Key| records.get(step).is_some_and(|it| it.reopened || it.order > Some(seen));
+        let before = self.forgotten.range(..=place(record)).map(|it| it.1);
+        let step = before.filter(is_open).find(|step| *step != key)?.clone();
+        let is_taken = self.is_parallel && is_repeated(records, key);
+        (is_taken && self.followed(records, record).is_none_or(|it| !self.made.contains(&it))).then_some(step)
     }
 
     /// Looks at a call whose record is older than an outcome that the scope has got.

@@ -10,7 +10,7 @@
 // - The run makes the other call later, or makes calls with its name outside of handlers.
 // - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 // - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
-// - Its record has followed a result that an operator has forgotten, and another branch is still repeating that step.
+// - Its record lies behind a result that an operator has forgotten, and another branch is still repeating that step.
 // - A call has the input of a record that another call has got.
 // - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 //
@@ -150,13 +150,15 @@ export class Shifts {
     return over?.name === this.lastName && !this.made.has(idOf(over));
   }
 
-  /** The step whose forgotten result a record has followed, if another branch has not got the new one yet. */
+  /** The step that holds up the branch of a record, because an operator has forgotten its result. */
   private overtaken(records: Records, call: Call, record: Shown): Identity | undefined {
-    if (!this.isParallel || !this.forgotten.size || !isRepeated(records, record) || this.followed(records, record))
-      return undefined;
-    const step = this.forgotten.get(Math.max(...[...this.forgotten.keys()].filter((old) => old <= placeOf(record))));
-    const repeat = step && records.byId.get(idOf(step));
-    return repeat && repeat !== record && (repeat.reopened || repeat.order! > call.seen) ? step : undefined;
+    if (!this.isParallel || !this.forgotten.size || !isRepeated(records, record)) return undefined;
+    const over = this.followed(records, record);
+    if (over && this.made.has(idOf(over))) return undefined;
+    return [...this.forgotten].find(([old, step]) => {
+      const repeat = records.byId.get(idOf(step))!;
+      return old <= placeOf(record) && repeat !== record && (repeat.reopened || repeat.order! > call.seen);
+    })?.[1];
   }
 
   /** Looks at a call whose record is older than an outcome that the scope has got. */

@@ -1278,7 +1278,7 @@ export interface ListOptions {
   failed?: boolean | undefined;
   /** Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them. */
   brief?: boolean | undefined;
-  /** Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after its cancel or a failure. With `label`, the saga has that label too. */
+  /** Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too. */
   compensations?: boolean | undefined;
 }
 

@@ -272,7 +272,7 @@ verb! { "List tasks by queue, state and holder. Use it to see which work is open
     cost_min: Option<u64> = "Only tasks that have cost at least this much with their children, in thousandths of a cent.",
     failed: bool = "Only tasks that are dead, or that have a failed attempt and have not ended.",
     brief: bool = "Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.",
-    compensations: bool = "Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after its cancel or a failure. With `label`, the saga has that label too.",
+    compensations: bool = "Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.",
 } }
 
 verb! { "List the rate limits of queues and keys. Use it to see which limits hold tasks back, and until when."

@@ -142,14 +142,7 @@ impl Queues {
     ) -> State {
         let subject = subject.unwrap_or_default();
         match matter {
-            Matter::Task if yes => {
-                let at = self.tables.extras.get(task).and_then(|extra| extra.not_before);
-                self.shift(task, State::Waiting, cx.now(), out);
-                if let Some((row, at)) = self.tables.tasks.edit(task).zip(at) {
-                    row.at = at;
-                }
-                return self.advance(task, cx.now(), out);
-            }
+            Matter::Task if yes => return self.resume_in_time(task, true, cx.now(), out),
             Matter::Task => {
                 self.cancel_one(task, Some("a person said no"), cx.now(), cx.settings, out);
                 return State::Cancelled;

@@ -51,6 +51,11 @@ impl Queues {
         self.tables.labels.get(task).map_or(&[], |labels| labels)
     }
 
+    /// An account counts as a label.
+    pub(super) fn has_labels(&self, task: Serial) -> bool {
+        self.account_of(task).is_some() || !self.labels(task).is_empty()
+    }
+
     /// Refuses a task whose labels contradict those of a parent that it has not named: it is probably unrelated.
     pub(super) fn check_assumed_parent(
         &self,

@@ -3,6 +3,7 @@
 use super::*;
 use crate::machines::{Halt, Matter, Rank, hold, let_go};
 use crate::refusal::{self, Reason};
+use crate::rules::Rules;
 
 /// Maximum number of tasks that one purge handles.
 const PURGE_MAX: usize = 1_000;
@@ -117,12 +118,26 @@ impl Queues {
                 .past_attempts
                 .put((task, fence), rows::PastAttempt { attempt, agent, at: now, reason });
         }
+        self.keep_delay(task, settings.rules());
         self.linger(task, now, settings.rules());
         self.lose_lease(task, settings);
         self.end_lease(task);
         out.event(&TaskCancelled { task });
         self.end(task, State::Cancelled, now, settings, out);
         self.withdraw_question(task, out);
+    }
+
+    /// A retry by label must not start a task early. Release 0.3 has no labels, and drops the delay.
+    fn keep_delay(&mut self, task: Serial, rules: Rules) {
+        let is_new =
+            self.tables.tasks.get(task).is_some_and(|row| row.attempts == 0) && self.run(task).steps == 0;
+        if let Some(at) = self.tables.timers.get(task)
+            && rules.delivers_kept_cancels()
+            && is_new
+            && self.has_labels(task)
+        {
+            self.with_extra(task, |extra| extra.not_before = Some(at));
+        }
     }
 
     pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry<'_>, out: &mut Out) -> Verdict {
@@ -223,7 +238,8 @@ impl Queues {
             Some(_) => self.shift(task, State::Parked, cx.now(), out),
             None => {
                 self.close_asking(cx, task, None);
-                self.resume_task(task, cx.now(), out);
+                let keeps_delay = cx.settings.rules().delivers_kept_cancels() && self.has_labels(task);
+                self.resume_in_time(task, keeps_delay, cx.now(), out);
             }
         }
         out.event(&TaskRetried { task });
@@ -278,7 +294,22 @@ impl Queues {
 
     /// Moves a parked or ended task back to waiting, and on to ready if it can be claimed.
     pub(super) fn resume_task(&mut self, task: Serial, now: Millis, out: &mut Out) -> State {
+        self.resume_in_time(task, false, now, out)
+    }
+
+    /// The same, but it may first wait for the rest of its delay.
+    pub(super) fn resume_in_time(
+        &mut self,
+        task: Serial,
+        keeps_delay: bool,
+        now: Millis,
+        out: &mut Out,
+    ) -> State {
+        let at = self.tables.extras.get(task).and_then(|extra| extra.not_before).filter(|_| keeps_delay);
         self.shift(task, State::Waiting, now, out);
+        if let Some((at, row)) = at.and_then(|at| Some((at, self.tables.tasks.edit(task)?))) {
+            row.at = at;
+        }
         self.advance(task, now, out)
     }
 

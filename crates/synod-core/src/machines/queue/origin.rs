@@ -69,7 +69,7 @@ impl Queues {
         let binds = |task: &Serial| {
             let state = self.state_of(*task);
             let is_limited = state.is_some_and(|state| state != State::Done) && self.is_limited(*task);
-            is_limited || self.account_of(*task).is_some() || !self.labels(*task).is_empty()
+            is_limited || self.has_labels(*task)
         };
         let named = cx.causes.and_then(|causes| causes.named);
         let named = named.filter(|task| cx.reaches("queue", self.queue_of(*task)));
@@ -89,7 +89,7 @@ impl Queues {
     fn check_not_cancelled(&self, cx: &Context<'_>, parent: Option<Serial>) -> Result<(), Refusal> {
         let is_cancelled = |task: &Serial| {
             self.state_of(*task) == Some(State::Cancelled)
-                && (self.account_of(*task).is_some() || !self.labels(*task).is_empty())
+                && self.has_labels(*task)
                 && cx.reaches("queue", self.queue_of(*task))
         };
         match cx.causes.and_then(|causes| causes.named).into_iter().chain(parent).find(is_cancelled) {
@@ -102,7 +102,7 @@ impl Queues {
 
     /// Whether a task with labels or an account has yet to learn of its cancel. A follow-up of its finish is then no compensation.
     pub(crate) fn misses_cancel(&self, task: Serial) -> bool {
-        self.owes_cancel(task) && (self.account_of(task).is_some() || !self.labels(task).is_empty())
+        self.owes_cancel(task) && self.has_labels(task)
     }
 
     /// The origin of the tasks that this one leads to.

@@ -169,7 +169,7 @@ record! {
         matter: Option<Matter>,
         /// What that is about.
         subject: Option<Box<str>>,
-        /// When it may begin after a yes.
+        /// When it may begin after a yes, or after the retry of its cancel.
         not_before: Option<Millis>,
         /// The trace that it was pushed in.
         trace: Option<Box<str>>,

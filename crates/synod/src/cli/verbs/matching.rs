@@ -10,7 +10,7 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_client::steps::{DELETED, GIVEN_UP, PASSED, REPLACED};
+use synod_client::steps::{DELETED, GIVEN_UP, OWES_CANCEL, PASSED, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -19,6 +19,8 @@ const FILTERS: [(&str, &str, &str); 5] = [
     ("since", "TIME", "Only tasks that were pushed at this time or later"),
     ("until", "TIME", "Only tasks that were pushed before this time"),
 ];
+/// In the order of a task's life, and once more, because tasks move on while they are listed. A dead saga keeps a cancel by label.
+const LIFE: [&str; 8] = ["parked", "waiting", "ready", "leased", "parked", "waiting", "ready", "dead"];
 const BATCH: usize = 100;
 /// How often a cancel by label looks for tasks that were pushed while it ran.
 const ROUNDS_MAX: usize = 20;
@@ -95,6 +97,21 @@ async fn without_repeats(
     Ok(left)
 }
 
+/// Those of the cancelled tasks that are dead, and compensate when they are retried.
+async fn owing(
+    space: &synod_client::Space,
+    matches: &ArgMatches,
+    cancelled: &BTreeSet<u64>,
+) -> Result<Vec<u64>, Failure> {
+    let mut owing = Vec::new();
+    for task in find(space, matches, [json!({"state": "dead"})]).await?.into_keys() {
+        if cancelled.contains(&task) && why(space, task).await?.contains(OWES_CANCEL) {
+            owing.push(task);
+        }
+    }
+    Ok(owing)
+}
+
 fn named<'t>(tasks: impl IntoIterator<Item = &'t u64>) -> String {
     show::some(&tasks.into_iter().map(u64::to_string).collect::<Vec<_>>(), 20, ", ")
 }
@@ -102,16 +119,15 @@ fn named<'t>(tasks: impl IntoIterator<Item = &'t u64>) -> String {
 /// Retries or cancels them, parents first.
 pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit, Failure> {
     let spec = grammar::find("queue", name).expect("only verbs of the catalogue get filters");
-    let (usual, done): (&[&str], _) = match name {
-        "retry" => (&["dead"], "retried"),
-        // In the order of a task's life, and once more, because tasks move on while they are listed.
-        _ => (&["parked", "waiting", "ready", "leased", "parked", "waiting", "ready"], "cancelled"),
+    let is_by_label = name == "cancel" && matches.word("label").is_some();
+    let (usual, done) = match name {
+        "retry" => (&["dead"][..], "retried"),
+        _ => (&LIFE[..LIFE.len() - usize::from(!is_by_label)], "cancelled"),
     };
     let (space, state) = (place.space()?, matches.word("state"));
     let mut fields: Value = serde_json::from_str(&words::object(spec, matches)?)
         .map_err(|error| Failure::usage(format!("the arguments are no JSON: {error}")))?;
     let states = state.as_ref().map_or(usual, std::slice::from_ref);
-    let is_by_label = name == "cancel" && matches.word("label").is_some();
     let spares = is_by_label && matches.word("queue").is_none() && !matches.is("force");
     // The refunds are listed last, so that none is new to that list.
     let select = async || {
@@ -175,7 +191,8 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             break;
         }
     }
-    if changed.is_empty() && refused.is_empty() && left.is_empty() {
+    let dead = if name == "cancel" { owing(&space, matches, &tried).await? } else { Vec::new() };
+    if changed.is_empty() && refused.is_empty() && left.is_empty() && dead.is_empty() {
         return Err(Failure::nothing(format!(
             "no task that matches can be {done}; see `synod queue list` with the same filters"
         )));
@@ -185,14 +202,16 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     if !compensating.is_empty() {
         text += &format!(" (still compensating: {})", named(&compensating));
         json["compensating"] = json!(compensating);
-        show::note(
-            "what these push until they end is not cancelled, because it may be a refund; check it with `synod queue list` and the same filters",
-        );
+        show::note("their running steps may still push tasks, so cancel again when they have ended");
     }
     if !left.is_empty() {
         text += &format!(" and left {} running, which may undo the work of a saga", named(&left));
         json["left"] = json!(left);
         show::note("a saga cancels its own children; cancel any other task that is no refund by its number");
+    }
+    if !dead.is_empty() {
+        text += &format!("; dead, and not compensated until `synod queue retry`: {}", named(&dead));
+        json["dead"] = json!(dead);
     }
     match &refused[..] {
         [] => place.say(json, text),

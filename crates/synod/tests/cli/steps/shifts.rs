@@ -157,7 +157,7 @@ fn a_script_with_one_name_for_all_calls_stops_at_the_command_that_has_run_before
 
 #[test]
 fn a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again() {
-    for again in 0..3 {
+    for (again, holds) in (0..3).flat_map(|item| [(item, false), (item, true)]) {
         let (house, paid, is_down) = (&House::open(), &Mutex::new(Vec::new()), &Mutex::new(true));
         let space = house.space().agent("heron");
         let task = house.ask("queue push q --attempts-max 1")["task"].to_string();
@@ -178,6 +178,9 @@ fn a_branch_does_not_take_the_payment_of_one_whose_price_is_read_again() {
             let run = &run;
             let branch = |item: u32| async move {
                 run.step(&format!("price {item}"), |_| price(item)).await?;
+                if holds {
+                    run.step(&format!("hold {item}"), |_| async { Ok(()) }).await?;
+                }
                 run.step("pay", |_| pay(item)).await
             };
             let (a, b, c) = tokio::join!(branch(0), branch(1), branch(2));

@@ -10,7 +10,7 @@ That alone says nothing, because the other call may be the handler of the failur
 - The run makes the other call later, or makes calls with its name outside of handlers.
 - The call after a jump is new, and another item had its like there: `ship 2` in the place of `ship 3`.
 - In a pool that a repeat has left with fewer branches, the call follows another one with that name.
-- Its record has followed a result that an operator has forgotten, and another branch is still repeating that step.
+- Its record lies behind a result that an operator has forgotten, and another branch is still repeating that step.
 - A call has the input of a record that another call has got.
 - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 
@@ -132,7 +132,8 @@ class Shifts:
             self._usual.add(key.name)
         if last_jump and not record and (last_jump[0], _stem(key.name)) in self._next:
             return last_jump[1]
-        if call.is_adapted or call.node or not (self._newest or self._repeats) or _has_own_input(records, call, record):
+        is_armed = self._newest or self._repeats or self._forgotten
+        if call.is_adapted or call.node or not is_armed or _has_own_input(records, call, record):
             return None
         if has_order and self._is_swapped(records, key, record):
             return _reason(key, next(iter(self._repeats)))
@@ -186,13 +187,15 @@ class Shifts:
         return bool(over and over.name == self._last_name != key.name and over not in self._made)
 
     def _overtaken(self, records: Records, call: Call, record: Fields) -> Key | None:
-        """Return the step whose forgotten result a record has followed, if another branch still repeats it."""
-        is_open = self._is_parallel and record and _is_repeated(records, call.key)
-        old = max((number for number in self._forgotten if is_open and number <= _place(record)), default=None)
-        if old is None or self._forgotten[old] == call.key or self._followed(records, call.key, record):
-            return None
-        repeat = records.by_key.get(self._forgotten[old], {})
-        return self._forgotten[old] if repeat.get("reopened") or repeat.get("order", 0) > call.seen else None
+        """Return the step that holds up the branch of a record, because an operator has forgotten its result."""
+        is_open = self._is_parallel and self._forgotten and record and _is_repeated(records, call.key)
+        if is_open and self._followed(records, call.key, record) not in self._made:
+            for old, key in self._forgotten.items():
+                repeat = records.by_key.get(key, {})
+                is_repeating = repeat.get("reopened") or repeat.get("order", 0) > call.seen
+                if old <= _place(record) and key != call.key and is_repeating:
+                    return key
+        return None
 
     def _take_older(self, records: Records, key: Key, record: Fields, reason: str) -> str | None:
         """Look at a call whose record is older than an outcome that the scope has got."""

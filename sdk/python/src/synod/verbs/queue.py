@@ -2095,7 +2095,7 @@ class Queue(Handle):
             cost_min: Only tasks that have cost at least this much with their children, in thousandths of a cent.
             failed: Only tasks that are dead, or that have a failed attempt and have not ended.
             brief: Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.
-            compensations: Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after its cancel or a failure. With `label`, the saga has that label too.
+            compensations: Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.
         """
         return self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until, exclusive=exclusive, cost_min=cost_min, failed=failed or None, brief=brief or None, compensations=compensations or None)
 

@@ -73,7 +73,9 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) -> bool {
-        let passes_on = self.tables.awaits.get(task).is_some_and(|awaits| awaits.takes_cancel);
+        // Its children are part of its compensation then.
+        let has_got_it = settings.rules().delivers_kept_cancels() && self.cancel_step(task).is_some();
+        let passes_on = !has_got_it && self.tables.awaits.get(task).is_some_and(|awaits| awaits.takes_cancel);
         let goes_on = self.cancel_gently(task, reason, now, settings, out);
         if goes_on && passes_on {
             self.cancel_children(task, now, settings, out);

@@ -90,7 +90,8 @@ impl Queues {
         for (number, row) in &results {
             known.extend(self.forget_one(cx, task, *number, row, out)?);
         }
-        self.check_around(task, failed.values())?;
+        let forgotten = results.values().filter(|_| cx.settings.rules().marks_repeated_results());
+        self.check_around(task, failed.values().chain(forgotten))?;
         self.reopen_handled(task, &failed.keys().copied().collect(), cx.settings.rules());
 
         let rows = || self.steps_after(task, 0);
@@ -223,7 +224,7 @@ impl Queues {
         Ok(Some(number))
     }
 
-    /// Refuses to repeat a failure that no replay would reach.
+    /// Refuses to repeat a step that no replay would reach.
     fn check_around<'r>(
         &self,
         task: Serial,

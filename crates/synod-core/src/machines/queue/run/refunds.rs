@@ -1,34 +1,36 @@
 //! Finds the tasks that may undo the work of a saga, which a cancel by label has to leave alone.
 //!
+//! A push does not say whether it is a compensation, so all count that may be one:
+//!
 //! ```text
-//!   saga ── a cancel or a failure ── pushes ──▶ refund ── pushes ──▶ receipt      both are found
-//!     └──── spawns ──▶ child       found while the saga lasts: only the saga knows whether it is shielded
+//!   saga ── a cancel, a failure or a timeout ── pushes ──▶ refund ── pushes ──▶ receipt
+//!     ├──── its last wait ── pushes ──▶ refund     unless it is done: an error of its own has no record
+//!     ├──── pushes ──▶ refund ── `retry --from`    the records that would tell are forgotten
+//!     └──── spawns ──▶ child                       while it lasts: only the saga knows what is shielded
 //! ```
 
 use super::super::*;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
+use std::ops::Range;
 
-/// As many steps after a failure as the SDKs shield.
-const SHIELDED: usize = 10;
 /// How far above a task its saga may be.
 const GENERATIONS_MAX: usize = 200;
 
-/// The times at which a task may have compensated.
-type Spans = Vec<RangeInclusive<Millis>>;
+/// The times at which a task has not compensated.
+type Calm = Range<Millis>;
 
 /// One search, which reads the steps of each saga once.
 pub(in super::super) struct Refunds<'q> {
     queues: &'q Queues,
     /// Only sagas with this label count.
     label: Option<&'q str>,
-    spans: RefCell<BTreeMap<Serial, Spans>>,
+    calms: RefCell<BTreeMap<Serial, Calm>>,
 }
 
 impl<'q> Refunds<'q> {
     pub fn new(queues: &'q Queues, label: Option<&'q str>) -> Self {
-        Refunds { queues, label, spans: RefCell::default() }
+        Refunds { queues, label, calms: RefCell::default() }
     }
 
     pub fn has(&self, view: &View<'_>, task: Serial) -> bool {
@@ -54,22 +56,30 @@ impl<'q> Refunds<'q> {
     }
 
     fn has_compensated_at(&self, view: &View<'_>, saga: Serial, time: Millis) -> bool {
-        let mut all = self.spans.borrow_mut();
-        all.entry(saga).or_insert_with(|| self.read(view, saga)).iter().any(|span| span.contains(&time))
+        !self.calms.borrow_mut().entry(saga).or_insert_with(|| self.read(view, saga)).contains(&time)
     }
 
-    fn read(&self, view: &View<'_>, saga: Serial) -> Spans {
-        let opened = self.queues.opened(saga);
+    fn read(&self, view: &View<'_>, saga: Serial) -> Calm {
+        let (queues, opened) = (self.queues, self.queues.opened(saga));
         let mut rows: Vec<&StepRow> = opened.steps_after(saga, 0).map(|(_, row)| row).collect();
         view.scan.looks(rows.len() as u64);
-        rows.retain(|row| !row.is_open() && (row.kind == StepKind::Cancel || !row.name.starts_with('(')));
-        rows.sort_by_key(|row| row.order);
-        let span = |(nth, row): (usize, &&StepRow)| {
-            let is_cancel = row.kind == StepKind::Cancel;
-            let has_failed = row.has_failed() && !row.is_again() || row.state == StepState::TimedOut;
-            let last = rows.get(nth + SHIELDED).filter(|_| !is_cancel);
-            (is_cancel || has_failed).then(|| row.at..=last.map_or(Millis(u64::MAX), |last| last.at))
+        rows.retain(|row| row.kind == StepKind::Cancel || !row.name.starts_with('('));
+        let is_trouble = |row: &&&StepRow| {
+            row.kind == StepKind::Cancel
+                || row.state == StepState::TimedOut
+                || row.has_failed() && !row.is_again()
         };
-        rows.iter().enumerate().filter_map(span).collect()
+        let trouble = rows.iter().filter(is_trouble).map(|row| row.at).min();
+        let is_explained = match queues.state_of(saga) {
+            Some(State::Dead) => !queues.course(saga).escaped.is_empty(),
+            state => state == Some(State::Done) || opened.follows_cancel(saga),
+        };
+        let waits =
+            rows.iter().filter(|row| !matches!(row.kind, StepKind::Step | StepKind::Hold | StepKind::Cancel));
+        let last_wait = (!is_explained).then(|| waits.map(|row| row.began.plus(1)).max().unwrap_or_default());
+        let ends = queues.tables.past_attempts.under(saga).map(|(_, row)| row.at);
+        let restart =
+            ends.filter(|at| queues.run(saga).restarts > 0 && trouble.is_none_or(|it| *at < it)).max();
+        restart.unwrap_or_default()..trouble.into_iter().chain(last_wait).min().unwrap_or(Millis(u64::MAX))
     }
 }

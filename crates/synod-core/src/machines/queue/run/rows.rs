@@ -142,7 +142,7 @@ record! {
         is_last: bool,
         /// The fence of its exclusive key.
         fence: Option<Fence>,
-        /// The `restarts` in its idempotency key, if it has failed before they rose.
+        /// The `restarts` in its idempotency key, if it has failed before they rose or `again` has named it.
         restarts: Option<u32>,
         /// Whether it may have had its effect although it has failed.
         is_in_doubt: bool,

@@ -6,6 +6,7 @@ use crate::machine::Machine as _;
 use crate::machines::{COUNTERS, Pager, Usage, amount};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
+use synod_values::steps::OWES_CANCEL;
 use synod_values::titles;
 
 /// How many waits, and how many children or signals, a sentence names.
@@ -268,7 +269,7 @@ impl Queues {
                     "it was cancelled, and compensates when {when}; `synod queue cancel {task} --force` ends it now"
                 ),
                 false if self.has_given_up(task) => "a step of its compensation has failed for good".into(),
-                false => "it has ended before it had handled its cancel; a retry continues with that".into(),
+                false => format!("it {OWES_CANCEL}; a retry continues with that"),
             });
         }
         self.why_not_undone(task, say);

@@ -8,6 +8,7 @@ use crate::entry::Payload;
 use crate::machines::{Sums, Usage};
 use crate::refusal;
 use crate::rules::Rules;
+use synod_values::steps::FORGOTTEN;
 
 /// The name of the sleep, inside of a step, before its next try.
 const PAUSE: &str = "(retry)";
@@ -66,6 +67,9 @@ impl Queues {
         let mut details =
             Details { usage, digest: step.digest.map(Into::into), form, tries, place, ..Details::default() };
         details.is_keyed = step.keyed && !step.failed && cx.settings.rules().asks_before_retries();
+        // With it, a replay knows which records have followed the forgotten result.
+        details.restarts =
+            restarts.filter(|it| u64::from(*it) >= FORGOTTEN && cx.settings.rules().marks_repeated_results());
         if step.failed {
             details.tries = Some(tries.unwrap_or(0).saturating_add(1));
             (details.causes, details.is_last) = (step.causes.clone(), step.last);

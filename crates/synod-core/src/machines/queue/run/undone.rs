@@ -113,7 +113,11 @@ impl Queues {
 
     /// The parent that may have done the work of a failed task in another way, and why.
     fn doubted_parent(&self, task: Serial) -> Option<(Serial, &'static str)> {
-        match self.tables.owners.get(task)?.parent {
+        let Some(owner) = self.tables.owners.get(task) else {
+            let pusher = self.tables.origins.get(task)?.parent;
+            return self.is_given_up_with(task, pusher).then_some((pusher, GIVEN_UP));
+        };
+        match owner.parent {
             parent if !self.tables.tasks.has(parent) => Some((parent, DELETED)),
             parent if self.is_given_up_with(task, parent) => Some((parent, GIVEN_UP)),
             _ => Some((self.passed_by(task)?, PASSED)),

@@ -244,7 +244,7 @@ verbs! {
             failed: bool,
             /// Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.
             brief: bool,
-            /// Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after its cancel or a failure. With `label`, the saga has that label too.
+            /// Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.
             compensations: bool,
         } -> Listed: Query Read on [own queue] args ["queue"] refuses [NotFound]
             model "Use it to see which work is open and who holds it." example r#"{"queue":"q","state":"ready"}"#,
