@@ -343,13 +343,14 @@ impl Rules {
         self.0 >= 31
     }
 
-    /// The retry of a saga that has died of a failed child lets the cancel that it has kept go before that failure.
+    /// The retry of a saga that has died of a failed child continues that child, and then delivers the cancel that the saga has kept.
     /// A second cancel does not reach the children of a compensation, and a cancelled task with labels or an account keeps its delay.
     pub fn delivers_kept_cancels(self) -> bool {
         self.0 >= 31
     }
 
-    /// The new result of a step that `again` has named keeps that mark, and `again` is refused inside of a step with a result.
+    /// The new result of a step that `again` has named keeps that mark, and a failed child does not go on with a body that it has outdated.
+    /// `again` is refused inside of a step with a result, and before a cancel that is not handled yet.
     pub fn marks_repeated_results(self) -> bool {
         self.0 >= 31
     }

@@ -179,3 +179,39 @@ def test_ordinary_children_and_pushes_are_cancelled(client: Client) -> None:
         assert "left" not in cancel(client)
         assert ended(client, top).state == "cancelled"
     assert states(client, "letters") + states(client, "parts") == ["cancelled"] * 2
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_the_follow_up_of_a_finish_is_cancelled_unless_it_may_be_a_refund(client: Client, fails: bool) -> None:
+    def order(task: Task[Any]) -> None:
+        with suppress(OSError):
+            task.step("send", fail if fails else list)
+        cancel(client)
+        with task.client.txn() as txn:
+            txn.queue.push("refunds")
+            txn.queue.finish(task.id, task.fence)
+
+    with working(client, order, **SAGA):
+        ended(client, top := client.queue.push("work", labels=["order=1"]).task)
+    assert states(client, "refunds") == ["ready" if fails else "cancelled"]
+    assert ("was cancelled with it" in str(client.queue.why(top).because)) != fails
+
+
+def test_a_refund_that_has_failed_is_not_forgotten(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        task.step("price", list)
+        try:
+            task.receive("delivered")
+        except TaskCancelled:
+            push(task, "refunds")
+            task.with_options(retries=0).step("unbook", fail)
+
+    top = client.queue.push("work", labels=["order=1"], attempts_max=1).task
+    with working(client, order, **SAGA):
+        happens(client, "suspended", top)
+        cancel(client)
+        assert ended(client, top).state == "dead"
+    assert "yet to compensate" in run(client, "queue", "retry", top, "--again", "price", "--keep").stderr
+    refund = client.queue.claim("refunds").tasks[0]
+    client.queue.fail(refund.task, refund.fence, reason="declined", fatal=True)
+    assert f"pushed task {refund.task}, which is dead" in str(client.queue.why(top).because)

@@ -16,7 +16,7 @@ import pytest
 from test_steps import Form, ended
 from workers import both, working
 
-from synod import Client, SynodError, Task
+from synod import Client, FatalError, SynodError, Task
 
 SEEDS = 2_000 if os.environ.get("SYNOD_LONG") else 100
 HARD = [1_000]
@@ -321,3 +321,24 @@ def test_a_step_inside_of_a_result_is_repeated_only_with_it(client: Client) -> N
             client.queue.retry([task], again=["leg#1/price"], keep=True)
         client.queue.retry([task], again=["leg#1/price", "leg"], keep=True)
         assert ended(client, task).result == 70
+
+
+@pytest.mark.parametrize("price", [70, 999])
+def test_a_failed_child_does_not_pay_a_price_that_was_corrected(client: Client, price: int) -> None:
+    prices, faults, paid = [price, 999], [FatalError("declined")], list[int]()
+
+    def pay(task: Task) -> None:
+        if faults:
+            raise faults.pop()
+        paid.append(task.body)
+
+    def book(task: Task) -> None:
+        task.gather([task.spawn("pay", task.step("price", prices.pop))])
+
+    with working(client, book, strict=True), working(client, pay, "pay"):
+        ended(client, task := client.queue.push("work", attempts_max=1).task)
+        client.queue.retry([task], again=["price"], keep=True)
+        shown = ended(client, task)
+    is_same = price == 999
+    assert (shown.state, paid) == (("done", [999]) if is_same else ("dead", []))
+    assert is_same or "would get another body" in shown.history[-1].reason

@@ -1117,30 +1117,50 @@ def test_a_retry_by_label_leaves_out_the_children_of_a_saga_that_has_compensated
 
 
 @both
-@pytest.mark.parametrize("is_nested", [False, True])
-@pytest.mark.parametrize("is_strict", [False, True])
+@pytest.mark.parametrize("call", ["bare", "nested", "shielded"])
+@pytest.mark.parametrize("depth", [1, 2, 3])
+@pytest.mark.parametrize("trouble", ["debit", "send"])
 def test_a_saga_that_has_died_of_its_child_compensates_for_a_later_cancel(
-    client: Client, form: Form, is_nested: bool, is_strict: bool
+    client: Client, form: Form, call: str, depth: int, trouble: str
 ) -> None:
-    books = list[str]()
+    books, faults = defaultdict[int, list[str]](list), {trouble}
 
-    async def ship(task: Any, wait: Any) -> None:
-        await wait(task.gather([await wait(task.spawn("parcels", attempts_max=1))]))
+    def book(level: int, what: str) -> None:
+        books[level].append(what)
+        if not level and what in faults:
+            raise synod.FatalError(faults.pop())
+
+    async def below(task: Any, wait: Any) -> None:
+        await wait(task.gather([await wait(task.spawn("work", task.body - 1))]))
 
     async def order(task: Any, wait: Any) -> None:
-        await wait(task.step("debit", books.append, "debit"))
+        level, shielded = task.body, task.with_options(shielded=True)
+        await wait(shielded.step("debit", book, level, "debit"))
         try:
-            await (wait(task.step("ship", form(ship), task)) if is_nested else ship(task, wait))
-        except synod.TaskCancelled:
-            await wait(task.step("refund", books.append, "refund"))
+            if not level:
+                await wait(task.step("send", book, level, "send"))
+            elif call == "bare":
+                await below(task, wait)
+            else:
+                await wait((shielded if call == "shielded" else task).step("below", form(below), task))
+            if call != "shielded" or level == depth:
+                await wait(task.receive("delivered"))
+        except (synod.TaskCancelled, synod.FatalError) as error:
+            if not level or isinstance(error, synod.TaskCancelled):
+                await wait(shielded.step("refund", book, level, "refund"))
             raise
 
-    top = client.queue.push("work", backoff_ms=0).task
-    with (
-        working(client, form(order), strict=is_strict, cancel_grace=600),
-        working(client, lambda _: (books.append("parcel"), fail()), "parcels"),
-    ):
+    top = client.queue.push("work", depth).task
+    with working(client, form(order), **SAGA):
         assert ended(client, top).state == "dead"
         client.queue.cancel([top])
         client.queue.retry([top])
-        assert (ended(client, top).state, books) == ("cancelled", ["debit", "parcel", "refund"])
+        shown = ended(client, top)
+    if call == "shielded" and trouble == "send":
+        # No cancel reaches that wait, and the child has undone its work.
+        reasons = [client.queue.why(it.task).because for it in client.queue.list(queue="work")]
+        assert (shown.state, "has acted on a failure" in str(reasons)) == ("dead", True)
+        return
+    refunded = [depth] if call == "shielded" else range(depth + 1)
+    assert (shown.state, sorted(level for level in books if "refund" in books[level])) == ("cancelled", [*refunded])
+    assert all(entries.count("refund") <= 1 for entries in books.values())

@@ -100,9 +100,11 @@ impl Queues {
         }
     }
 
-    /// Whether a task with labels or an account has yet to learn of its cancel. A follow-up of its finish is then no compensation.
+    /// Whether a task with labels or an account has yet to learn of its cancel. Unless it has had a failure, a follow-up of its finish is then no compensation.
     pub(crate) fn misses_cancel(&self, task: Serial) -> bool {
-        self.owes_cancel(task) && self.has_labels(task)
+        self.owes_cancel(task)
+            && self.has_labels(task)
+            && !self.steps_after(task, 0).any(|(_, row)| row.is_trouble())
     }
 
     /// The origin of the tasks that this one leads to.

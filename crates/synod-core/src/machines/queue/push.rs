@@ -177,6 +177,10 @@ impl Queues {
         if let Some(Origin { parent, .. }) = origin.filter(|origin| cancelled.contains(&origin.parent)) {
             let why = format!("task {parent} had been cancelled when it pushed this one");
             self.cancel_for(id, &why, cx.now(), cx.settings, out);
+            self.warn(
+                parent,
+                &format!("its follow-up, task {id}, was cancelled with it; retry that if it is a refund"),
+            );
             state = State::Cancelled;
         }
         Ok(Pushed { task: id, state, existing: false, order: None })

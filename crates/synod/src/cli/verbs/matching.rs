@@ -36,6 +36,7 @@ pub fn extend(machine: Command) -> Command {
                 option(name, value, about).conflicts_with_all([
                     "tasks",
                     of_one,
+                    grammar::KEY,
                     grammar::IF_LOCK,
                     grammar::IF_TERM,
                 ])

@@ -240,10 +240,13 @@ fn a_cancel_by_label_ends_chains_that_push_while_it_runs() {
 #[test]
 fn a_guard_is_refused_where_it_would_have_no_effect() {
     let house = House::open();
-    for line in
-        ["schedule every s 1h -- queue push q --if-lock a@5", "queue cancel --label a=1 --if-term a@5"]
-    {
+    for line in [
+        "schedule every s 1h -- queue push q --if-lock a@5",
+        "queue cancel --label a=1 --if-term a@5",
+        "queue cancel --label a=1 --key k",
+    ] {
         let said = house.run(&line.split(' ').collect::<Vec<_>>());
-        assert!(said.exit == 2 && said.err.contains("--if-term"), "{said:?}");
+        let option = if line.contains("--key") { "--request-key" } else { "--if-term" };
+        assert!(said.exit == 2 && said.err.contains(option), "{said:?}");
     }
 }

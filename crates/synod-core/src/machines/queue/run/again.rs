@@ -25,7 +25,6 @@ impl Queues {
         let resumes = !self.is_cancelling(task);
         if !resumes {
             self.tables.winding_up.put(task);
-            self.put_cancel_first(task, rules);
         }
         if resumes && self.has_compensated(task) {
             return Err(refusal::conflict(format!(
@@ -39,6 +38,7 @@ impl Queues {
             .for_each(|number| self.delete_step(task, number));
         let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
         self.reopen(task, rules, Reopening::by_retry(&escaped, is_strict || has_given_up));
+        self.put_cancel_first(task, rules);
         self.with_course(task, |course| {
             (course.forgiven, course.is_retried, course.outage) = (0, true, None)
         });

@@ -116,14 +116,15 @@ impl Queues {
         }
     }
 
-    /// Takes back the failures of children that a run has not acted on. They are not repeated after its cancel, and would end it again.
+    /// Takes back the failures of children that a retry does not reopen. A run that has not acted on them would die again before its cancel.
     pub(super) fn put_cancel_first(&mut self, task: Serial, rules: Rules) {
         if !(rules.delivers_kept_cancels() && self.owes_cancel(task) && self.course(task).has_passed_cancel) {
             return;
         }
         let rows = || self.steps_after(task, 0);
         let seen = rows().map(|(number, row)| row.seen.unwrap_or(number)).max();
-        let failed = rows().filter(|(_, row)| row.child().is_some() && row.has_failed() && row.order > seen);
+        let stays = |row: &StepRow| row.child().is_some() && row.has_failed() && !row.is_again();
+        let failed = rows().filter(|(_, row)| stays(row) && row.order > seen);
         for number in failed.map(|(number, _)| number).collect::<Vec<_>>() {
             if let Some(row) = self.tables.steps.edit(&(task, number)) {
                 row.order = None;

@@ -41,6 +41,9 @@ impl Queues {
         if let Some((number, child, is_again)) =
             known.and_then(|(number, row)| Some((number, row.child()?, row.is_again())))
         {
+            if is_again {
+                self.check_same_input(parent, number, push.input, cx.settings.rules())?;
+            }
             if !is_again || self.retry_child(cx, child, Owner { parent, step: number, depth }, queue, out)? {
                 return Ok(Pushed {
                     task: child,

@@ -7,6 +7,7 @@ use super::super::*;
 use super::rows::Details;
 use super::undone::NEW_KEYS;
 use crate::refusal::{conflict, not_found};
+use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
 use synod_values::steps::{FORGOTTEN, KEPT, OUTDATED, REOPENED, series};
 
@@ -42,7 +43,7 @@ pub(super) fn examples<'r>(rows: impl IntoIterator<Item = &'r StepRow>) -> Strin
     named.chain(others).collect::<Vec<_>>().join(", ")
 }
 
-/// Whether this failure only stands for a result that `again` has forgotten.
+/// Whether this record has taken the place of a result that `again` has forgotten.
 fn is_forgotten(row: &StepRow) -> bool {
     row.details.as_ref().is_some_and(|it| it.restarts.map(u64::from) >= Some(FORGOTTEN))
 }
@@ -84,6 +85,7 @@ impl Queues {
                 address(row)
             )));
         }
+        self.check_before_cancel(task, &results, cx.settings.rules())?;
         let numbers = results.keys().chain(redone.iter().map(|it| &it.0));
         let out_of_turn = numbers.map(|number| self.followers(task, *number)).find(|it| !it.1.is_empty());
         let mut known = before.clone();
@@ -151,6 +153,43 @@ impl Queues {
             self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its result"));
         }
         Ok(())
+    }
+
+    /// The cancel would meet the repeated step, and the program would not reach its compensation.
+    fn check_before_cancel(
+        &self,
+        task: Serial,
+        results: &BTreeMap<u32, StepRow>,
+        rules: Rules,
+    ) -> Result<(), Refusal> {
+        let is_kept = rules.marks_repeated_results() && self.is_cancelling(task);
+        match results.range(..self.cancel_step(task).unwrap_or(u32::MAX)).next().filter(|_| is_kept) {
+            Some((_, row)) => Err(conflict(format!(
+                "task {task} has yet to compensate for its cancel, and needs the result of `{}` for that; leave it out of `--again`",
+                address(row)
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses to continue a failed child with a body that a repeated step has outdated.
+    pub(super) fn check_same_input(
+        &self,
+        task: Serial,
+        number: u32,
+        input: Option<u32>,
+        rules: Rules,
+    ) -> Result<(), Refusal> {
+        let differs = |row: &&StepRow| row.input.zip(input).is_some_and(|(old, new)| old != new);
+        let row = self.tables.steps.get(&(task, number)).filter(|_| rules.marks_repeated_results());
+        let Some(child) = row.filter(differs).and_then(StepRow::child) else { return Ok(()) };
+        match self.steps_after(task, 0).find(|(_, row)| is_forgotten(row)) {
+            Some((_, row)) => Err(conflict(format!(
+                "after the repeat of `{}`, the child would get another body than task {child}, which has failed; do its work in a new task, or retry task {child} by itself if its body is right",
+                address(row)
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Without a repeated failure, only a corrected source outdates a result. That is no item of a batch.

@@ -63,19 +63,13 @@ impl<'q> Refunds<'q> {
         let (queues, opened) = (self.queues, self.queues.opened(saga));
         let mut rows: Vec<&StepRow> = opened.steps_after(saga, 0).map(|(_, row)| row).collect();
         view.scan.looks(rows.len() as u64);
-        rows.retain(|row| row.kind == StepKind::Cancel || !row.name.starts_with('('));
-        let is_trouble = |row: &&&StepRow| {
-            row.kind == StepKind::Cancel
-                || row.state == StepState::TimedOut
-                || row.has_failed() && !row.is_again()
-        };
-        let trouble = rows.iter().filter(is_trouble).map(|row| row.at).min();
+        let trouble = rows.iter().filter(|row| row.is_trouble()).map(|row| row.at).min();
+        rows.retain(|row| !row.name.starts_with('('));
         let is_explained = match queues.state_of(saga) {
             Some(State::Dead) => !queues.course(saga).escaped.is_empty(),
             state => state == Some(State::Done) || opened.follows_cancel(saga),
         };
-        let waits =
-            rows.iter().filter(|row| !matches!(row.kind, StepKind::Step | StepKind::Hold | StepKind::Cancel));
+        let waits = rows.iter().filter(|row| !matches!(row.kind, StepKind::Step | StepKind::Hold));
         let last_wait = (!is_explained).then(|| waits.map(|row| row.began.plus(1)).max().unwrap_or_default());
         let ends = queues.tables.past_attempts.under(saga).map(|(_, row)| row.at);
         let restart =

@@ -135,7 +135,17 @@ impl Queues {
         // A task that handles its cancel must not revive the children from before it.
         let is_passed = self.is_cancelling(task) && self.course(task).has_passed_cancel;
         let cancel = if is_passed { self.cancel_step(task).unwrap_or(u32::MAX) } else { 0 };
-        let failed = failed.into_iter().filter(|(number, row)| row.child().is_none() || *number > cancel);
+        // Like a failed step, a dead child may have had its effect, so it goes on before the cancel.
+        let goes_on = |child: Serial, row: &StepRow| {
+            rules.delivers_kept_cancels()
+                && cancel == u32::MAX
+                && row.state == StepState::Dead
+                && self.tables.tasks.has(child)
+                && !self.has_given_up(child)
+        };
+        let failed = failed
+            .into_iter()
+            .filter(|(number, row)| row.child().is_none_or(|child| *number > cancel || goes_on(child, row)));
         failed.filter(|(_, row)| is_met(row)).map(failure).collect()
     }
 

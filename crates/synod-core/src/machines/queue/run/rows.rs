@@ -291,6 +291,12 @@ impl StepRow {
         matches!(self.state, StepState::Dead | StepState::Cancelled | StepState::Failed)
     }
 
+    /// Whether the program may have compensated for its outcome.
+    pub fn is_trouble(&self) -> bool {
+        let has_failed = self.state == StepState::TimedOut || self.has_failed() && !self.is_again();
+        self.kind == StepKind::Cancel || has_failed && !self.name.starts_with('(')
+    }
+
     /// When an open step ends at the latest.
     pub fn deadline(&self) -> Option<Millis> {
         Some(self.at).filter(|at| self.is_open() && at.0 > 0)

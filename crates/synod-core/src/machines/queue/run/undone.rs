@@ -261,6 +261,14 @@ impl Queues {
                     "its child, task {child}, has acted on a failure, and a retry of its parent does not go past that; see `synod why {child}`"
                 ));
             }
+            let pushed = self.tables.offspring.under(task).rev().take(LOOKS_MAX).map(|(_, pushed)| pushed);
+            let is_lost =
+                |it: &Serial| self.state_of(*it) == Some(State::Dead) && !self.tables.owners.has(*it);
+            for pushed in pushed.filter(|it| self.has_grace(task) && is_lost(it)).take(NAMED_MAX) {
+                say(format!(
+                    "it has pushed task {pushed}, which is dead; retry that first if it is a refund"
+                ));
+            }
             self.why_doubts(task, say);
         }
         for (child, warning) in self.doubts_below(task).into_iter().take(NAMED_MAX) {
