@@ -355,6 +355,12 @@ impl Rules {
         self.0 >= 31
     }
 
+    /// A task with labels remembers a cancel of its own, and a dead child keeps a cancel by a filter.
+    /// A budget does not cancel what may be a refund, and `again` needs `force` if a saga has gone on from that result.
+    pub fn tells_cancels_apart(self) -> bool {
+        self.0 >= 31
+    }
+
     /// A conflict among the commands of a schedule is an unmet condition only if it is about a revision.
     pub fn tells_conflicts_from_conditions(self) -> bool {
         self.0 >= 31

@@ -6,10 +6,16 @@ pub const REOPENED: &str = "is tried again, although";
 pub const REPLACED: &str = "a retry above it has put a new task in its place";
 /// Words of `why` about a child whose parent may have made up for it.
 pub const PASSED: &str = "has gone on after its failure";
-/// Words of `why` about a cancelled child or follow-up of a saga that has ended.
+/// Words of `why` about a child or follow-up of a saga that has ended.
 pub const GIVEN_UP: &str = "has ended without it, and may have compensated";
+/// The same for a saga that has acted on the failure of this child, or has begun again.
+pub const LEFT_BEHIND: &str = "has gone on without it, and may have compensated";
+/// Words of `why` about a task that was not cancelled by a filter.
+pub const DROPPED: &str = "was cancelled on its own, or its run no longer needed it";
 /// Words of `why` about a task that compensates when it is retried.
-pub const OWES_CANCEL: &str = "has ended before it had handled its cancel";
+pub const OWES_COMPENSATION: &str = "a retry continues with that";
+/// Words of `why` about a saga whose records do not tell whether it has compensated.
+pub const OWN_ERROR: &str = "has died of an error of its own";
 /// Words of `why` about a child whose parent is deleted, so that no record tells.
 pub const DELETED: &str = "is deleted, and may have gone on after its failure";
 /// Words of the reason for which a worker has stopped a loop.

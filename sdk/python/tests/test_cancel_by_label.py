@@ -113,7 +113,8 @@ def test_a_second_cancel_does_not_reach_the_child_of_a_compensation(client: Clie
 
 
 @pytest.mark.parametrize("words", [[], ["--state", "dead"]])
-def test_a_dead_saga_is_named_and_compensates_at_its_retry(client: Client, words: list[str]) -> None:
+@pytest.mark.parametrize("is_child", [False, True])
+def test_a_dead_saga_is_named_and_compensates_at_its_retry(client: Client, words: list[str], is_child: bool) -> None:
     faults = [fail]
 
     def order(task: Task[Any]) -> None:
@@ -124,11 +125,15 @@ def test_a_dead_saga_is_named_and_compensates_at_its_retry(client: Client, words
             push(task, "refunds")
             raise
 
-    top = client.queue.push("work", labels=["order=1"], attempts_max=1).task
-    with working(client, order, **SAGA):
-        assert ended(client, top).state == "dead"
+    def batch(task: Task[Any]) -> None:
+        task.gather([task.spawn("work", attempts_max=1)], return_exceptions=True)
+
+    top = client.queue.push("batches" if is_child else "work", labels=["order=1"], attempts_max=1).task
+    with working(client, order, **SAGA), working(client, batch, "batches"):
+        ended(client, top)
+        [top] = [task.task for task in client.queue.list(state="dead")]
         assert cancel(client, *words) == {"tasks": [], "dead": [top]}
-        client.queue.retry([top])
+        run(client, "queue", "retry", "--label", "order=1").check_returncode()
         assert (ended(client, top).state, states(client, "refunds")) == ("cancelled", ["ready"])
 
 
@@ -215,3 +220,33 @@ def test_a_refund_that_has_failed_is_not_forgotten(client: Client) -> None:
     refund = client.queue.claim("refunds").tasks[0]
     client.queue.fail(refund.task, refund.fence, reason="declined", fatal=True)
     assert f"pushed task {refund.task}, which is dead" in str(client.queue.why(top).because)
+
+
+def test_a_wait_inside_of_a_compensation_does_not_hide_its_refund(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        push(task, "refunds")
+        tick(task)
+        task.with_options(shielded=True).step("fetch", lambda: task.gather([task.spawn("vans")]))
+
+    top = client.queue.push("work", labels=["order=1"]).task
+    with working(client, order, **SAGA):
+        happens(client, "suspended", top)
+        cancel(client)
+    assert states(client, "refunds") == ["ready"]
+
+
+def test_dead_sagas_are_named_by_what_their_records_tell(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        once = task.with_options(retries=0)
+        try:
+            if task.body == "settled":
+                raise FatalError("faulty")
+            once.step("send", fail)
+        except (OSError, FatalError):
+            once.step("refund", list if task.body == "settled" else fail)
+            raise
+
+    settled, owed = (client.queue.push("work", it, labels=["order=1"]).task for it in ("settled", "owed"))
+    with working(client, order, **SAGA):
+        assert [ended(client, task).state for task in (settled, owed)] == ["dead", "dead"]
+    assert cancel(client) == {"tasks": [], "dead": [owed], "unknown": [settled]}

@@ -1031,6 +1031,7 @@ export interface QueueCancel {
   reason?: string;
   replaced_by?: number;
   force?: boolean;
+  bulk?: boolean;
 }
 
 export interface QueueRetry {

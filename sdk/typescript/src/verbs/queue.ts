@@ -1092,6 +1092,8 @@ export interface CancelOptions {
   replacedBy?: number | undefined;
   /** Give the tasks no grace period to compensate. */
   force?: boolean | undefined;
+  /** A filter has selected the tasks, so that a retry by a filter may take them up again. */
+  bulk?: boolean | undefined;
 }
 
 /** The named arguments of `queue.retry`. */

@@ -71,10 +71,13 @@ impl Queues {
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
         for &task in &cancel.tasks {
             self.note_withdrawn(cx, task);
+            if !cancel.bulk {
+                self.note_dropped(task, cx.settings.rules());
+            }
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
                 if row.state == State::Dead && !cancel.force && cancel.replaced_by.is_none() {
-                    self.cancel_dead(cx, task, cancel.reason);
+                    self.cancel_dead(cx, task, cancel);
                 }
                 reply.ended.push(task);
             } else if self.matter(task).is_some_and(|matter| matter != Matter::Task) && cx.rank == Rank::Agent
@@ -118,13 +121,34 @@ impl Queues {
                 .past_attempts
                 .put((task, fence), rows::PastAttempt { attempt, agent, at: now, reason });
         }
+        self.stop_holder(task, now, settings);
+        out.event(&TaskCancelled { task });
+        self.end(task, State::Cancelled, now, settings, out);
+        self.withdraw_question(task, out);
+    }
+
+    /// Ends a task like a cancel, but as dead, so that an operator sees it.
+    pub(super) fn declare_dead(
+        &mut self,
+        task: Serial,
+        reason: &str,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        let attempt = rows::PastAttempt { attempt: 0, agent: Serial(0), at: now, reason: reason.into() };
+        self.tables.past_attempts.put((task, out.fence()), attempt);
+        self.stop_holder(task, now, settings);
+        out.event(&TaskFailed { task, state: State::Dead, reason });
+        self.end(task, State::Dead, now, settings, out);
+        self.withdraw_question(task, out);
+    }
+
+    fn stop_holder(&mut self, task: Serial, now: Millis, settings: &Settings) {
         self.keep_delay(task, settings.rules());
         self.linger(task, now, settings.rules());
         self.lose_lease(task, settings);
         self.end_lease(task);
-        out.event(&TaskCancelled { task });
-        self.end(task, State::Cancelled, now, settings, out);
-        self.withdraw_question(task, out);
     }
 
     /// A retry by label must not start a task early. Release 0.3 has no labels, and drops the delay.
@@ -233,6 +257,7 @@ impl Queues {
     pub(super) fn retry_one(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Result<(), Refusal> {
         self.retry_run(task, cx.settings.rules())?;
         self.revive_task(task, cx.now(), out)?;
+        self.forget_dropped(task);
         let open = self.open_question(cx, task);
         match open {
             Some(_) => self.shift(task, State::Parked, cx.now(), out),

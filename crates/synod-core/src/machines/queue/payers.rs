@@ -168,12 +168,20 @@ impl Queues {
         let pays = |task: &Serial| {
             key.is_none_or(|key| kind(key) != Of::Account || self.payers(*task).contains(key))
         };
-        let tasks = match key.filter(|key| kind(key) == Of::Task) {
+        let tasks: Vec<Serial> = match key.filter(|key| kind(key) == Of::Task) {
             Some(key) => self.covered_by(key),
             None => self.owners_of(task).filter(pays).last().into_iter().chain([task]).collect(),
         };
+        let refunds = self.after_trouble(if settings.rules().tells_cancels_apart() { &tasks } else { &[] });
         for task in tasks {
-            if self.is_unfinished(task) && self.tables.winding_up.put(task) {
+            if !self.is_unfinished(task) || self.tables.winding_up.has(task) {
+                continue;
+            }
+            // One with a grace period that has begun must undo its own work.
+            if refunds.contains(&task) && !self.has_grace(task) {
+                self.declare_dead(task, &format!("it may be a refund, but {why}"), now, settings, out);
+            } else {
+                self.tables.winding_up.put(task);
                 self.cancel_for(task, why, now, settings, out);
                 if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Waiting) {
                     self.advance(task, now, out);

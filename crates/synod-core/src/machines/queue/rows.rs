@@ -193,6 +193,8 @@ record! {
         tracestate: Option<Box<str>>,
         /// The `baggage` of its trace.
         baggage: Option<Box<str>>,
+        /// Whether a cancel has named it, or its parent has gone on without it. Only with labels or an account.
+        is_dropped: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

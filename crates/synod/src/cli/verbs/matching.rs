@@ -10,7 +10,9 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_client::steps::{DELETED, GIVEN_UP, OWES_CANCEL, PASSED, REPLACED};
+use synod_client::steps::{
+    DELETED, DROPPED, GIVEN_UP, LEFT_BEHIND, OWES_COMPENSATION, OWN_ERROR, PASSED, REPLACED,
+};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -21,6 +23,7 @@ const FILTERS: [(&str, &str, &str); 5] = [
 ];
 /// In the order of a task's life, and once more, because tasks move on while they are listed. A dead saga keeps a cancel by label.
 const LIFE: [&str; 8] = ["parked", "waiting", "ready", "leased", "parked", "waiting", "ready", "dead"];
+const BY_NAME: &str = "retry it by its number, or with `--queue` and `--force`";
 const BATCH: usize = 100;
 /// How often a cancel by label looks for tasks that were pushed while it ran.
 const ROUNDS_MAX: usize = 20;
@@ -52,12 +55,19 @@ pub fn is_meant(matches: &ArgMatches) -> bool {
     matches.contains_id("matching")
 }
 
-/// The tasks that match and have one of these further filters, each with its parent.
+/// A task that matches.
+struct Found {
+    has_parent: bool,
+    /// Its queue and its unique key.
+    unique: Option<String>,
+}
+
+/// The tasks that match and have one of these further filters.
 async fn find(
     space: &synod_client::Space,
     matches: &ArgMatches,
     filters: impl IntoIterator<Item = Value>,
-) -> Result<BTreeMap<u64, Option<u64>>, Failure> {
+) -> Result<BTreeMap<u64, Found>, Failure> {
     let time = |name| matches.word(name).map(|word| words::whole(name, word)).transpose();
     let mut found = BTreeMap::new();
     for mut filter in filters {
@@ -65,7 +75,10 @@ async fn find(
         (filter["since"], filter["until"]) = (json!(time("since")?), json!(time("until")?));
         let mut pages = Pages::new(space, "queue", "list", "tasks", filter);
         while let Some(page) = pages.next().await? {
-            found.extend(page.iter().filter_map(|it| Some((it["task"].as_u64()?, it["parent"].as_u64()))));
+            found.extend(page.iter().filter_map(|it| {
+                let unique = it["unique"].is_string().then(|| json!([it["queue"], it["unique"]]).to_string());
+                Some((it["task"].as_u64()?, Found { has_parent: it["parent"].is_u64(), unique }))
+            }));
         }
     }
     Ok(found)
@@ -78,39 +91,66 @@ async fn why(space: &synod_client::Space, task: u64) -> Result<String, Failure> 
     }
 }
 
-/// Leaves out the children whose parents may have done their work in another way.
-async fn without_repeats(
+/// Takes out the tasks that were pushed again with their unique key, and done.
+async fn take_out_doubles(
     space: &synod_client::Space,
-    tasks: Vec<u64>,
+    matches: &ArgMatches,
+    found: &mut BTreeMap<u64, Found>,
+    refused: &mut Vec<String>,
+) -> Result<(), Failure> {
+    let done = found.values().any(|it| it.unique.is_some()).then(|| json!({"state": "done"}));
+    let done = find(space, matches, done).await?.into_iter();
+    let newest: BTreeMap<String, u64> = done.filter_map(|(task, it)| Some((it.unique?, task))).collect();
+    found.retain(|task, it| {
+        let later = it.unique.as_ref().and_then(|key| newest.get(key)).filter(|later| *later > task);
+        refused.extend(later.map(|later| {
+            format!("task {task}: task {later} has the same unique key, and is done; to do that work twice, {BY_NAME}")
+        }));
+        later.is_none()
+    });
+    Ok(())
+}
+
+/// Takes out the tasks whose parents may have undone their work or done it in another way, and returns those that were dropped.
+async fn take_out_repeats(
+    space: &synod_client::Space,
+    found: &mut BTreeMap<u64, Found>,
     force: bool,
     refused: &mut Vec<String>,
 ) -> Result<Vec<u64>, Failure> {
-    let mut left = Vec::new();
-    for task in tasks {
-        let because = if force { String::new() } else { why(space, task).await? };
-        match [PASSED, DELETED, GIVEN_UP].into_iter().find(|what| because.contains(what)) {
-            Some(what) => refused.push(format!(
+    let mut dropped = Vec::new();
+    for (task, it) in std::mem::take(found) {
+        let because = why(space, task).await?;
+        let said = |words: [&'static str; 2]| words.into_iter().find(|what| because.contains(what));
+        if let Some(what) = said([GIVEN_UP, LEFT_BEHIND]) {
+            refused.push(format!("task {task}: its parent {what}; if its work is still needed, {BY_NAME}"));
+        } else if because.contains(DROPPED) {
+            dropped.push(task);
+        } else if let Some(what) = said([PASSED, DELETED]).filter(|_| !force) {
+            refused.push(format!(
                 "task {task}: its parent {what}; unless that has made up for it, add `--force`"
-            )),
-            None => left.push(task),
+            ));
+        } else {
+            found.insert(task, it);
         }
     }
-    Ok(left)
+    Ok(dropped)
 }
 
-/// Those of the cancelled tasks that are dead, and compensate when they are retried.
+/// Of the cancelled tasks that are dead: those that compensate when they are retried, and those of which no record tells.
 async fn owing(
     space: &synod_client::Space,
     matches: &ArgMatches,
     cancelled: &BTreeSet<u64>,
-) -> Result<Vec<u64>, Failure> {
-    let mut owing = Vec::new();
-    for task in find(space, matches, [json!({"state": "dead"})]).await?.into_keys() {
-        if cancelled.contains(&task) && why(space, task).await?.contains(OWES_CANCEL) {
-            owing.push(task);
-        }
+) -> Result<(Vec<u64>, Vec<u64>), Failure> {
+    let (mut owing, mut unknown) = (Vec::new(), Vec::new());
+    let dead = find(space, matches, [json!({"state": "dead"})]).await?;
+    for task in dead.into_keys().filter(|task| cancelled.contains(task)) {
+        let because = why(space, task).await?;
+        owing.extend(because.contains(OWES_COMPENSATION).then_some(task));
+        unknown.extend(because.contains(OWN_ERROR).then_some(task));
     }
-    Ok(owing)
+    Ok((owing, unknown))
 }
 
 fn named<'t>(tasks: impl IntoIterator<Item = &'t u64>) -> String {
@@ -138,12 +178,16 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         found.retain(|task, _| !refunds.contains_key(task));
         Ok::<_, Failure>((found, refunds.into_keys().collect::<Vec<_>>()))
     };
-    let (found, mut left) = select().await?;
-    let mut tasks: Vec<u64> = found.into_keys().collect();
+    let (mut found, mut left) = select().await?;
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
-    if name == "retry" {
-        tasks = without_repeats(&space, tasks, matches.is("force"), &mut refused).await?;
+    let mut dropped = Vec::new();
+    if name == "cancel" {
+        fields["bulk"] = json!(true);
+    } else if !(matches.is("force") && matches.word("queue").is_some()) {
+        take_out_doubles(&space, matches, &mut found, &mut refused).await?;
+        dropped = take_out_repeats(&space, &mut found, matches.is("force"), &mut refused).await?;
     }
+    let mut tasks: Vec<u64> = found.into_keys().collect();
     let (mut compensating, mut tried) = (BTreeSet::new(), BTreeSet::new());
     for round in 1.. {
         tried.extend(tasks.iter().copied());
@@ -180,7 +224,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         let found;
         (found, left) = select().await?;
         tasks =
-            found.into_iter().filter(|it| it.1.is_some() && !tried.contains(&it.0)).map(|it| it.0).collect();
+            found.into_iter().filter(|it| it.1.has_parent && !tried.contains(&it.0)).map(|it| it.0).collect();
         if round == ROUNDS_MAX {
             refused.extend(
                 tasks
@@ -192,11 +236,16 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             break;
         }
     }
-    let dead = if name == "cancel" { owing(&space, matches, &tried).await? } else { Vec::new() };
-    if changed.is_empty() && refused.is_empty() && left.is_empty() && dead.is_empty() {
-        return Err(Failure::nothing(format!(
-            "no task that matches can be {done}; see `synod queue list` with the same filters"
-        )));
+    let (dead, unknown) =
+        if name == "cancel" { owing(&space, matches, &tried).await? } else { Default::default() };
+    let skipped = format!("skipped those that were cancelled on their own: {}", named(&dropped));
+    if changed.is_empty() && refused.is_empty() && [&left, &dead, &unknown].iter().all(|it| it.is_empty()) {
+        return Err(Failure::nothing(match dropped.is_empty() {
+            true => {
+                format!("no task that matches can be {done}; see `synod queue list` with the same filters")
+            }
+            false => format!("retried no task, and {skipped}; if the work of one is still needed, {BY_NAME}"),
+        }));
     }
     let (mut text, mut json) =
         (format!("{done} {}", counted(changed.len(), "task")), json!({"tasks": changed}));
@@ -213,6 +262,17 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     if !dead.is_empty() {
         text += &format!("; dead, and not compensated until `synod queue retry`: {}", named(&dead));
         json["dead"] = json!(dead);
+    }
+    if !unknown.is_empty() {
+        text += &format!(
+            "; dead of errors of their own, so check whether they have compensated: {}",
+            named(&unknown)
+        );
+        json["unknown"] = json!(unknown);
+    }
+    if !dropped.is_empty() {
+        text += &format!(" and {skipped}");
+        json["skipped"] = json!(dropped);
     }
     match &refused[..] {
         [] => place.say(json, text),

@@ -1656,6 +1656,7 @@ class Queue(Handle):
         reason: str | None = None,
         replaced_by: int | None = None,
         force: bool = False,
+        bulk: bool = False,
     ) -> CancelReply:
         """Cancel tasks, including leased tasks.
 
@@ -1666,8 +1667,9 @@ class Queue(Handle):
             reason: Why, in one sentence.
             replaced_by: A replacement task: dependents of the cancelled tasks wait for it instead.
             force: Give the tasks no grace period to compensate.
+            bulk: A filter has selected the tasks, so that a retry by a filter may take them up again.
         """
-        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None)
+        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None, bulk=bulk or None)
 
     def retry(
         self,
@@ -2484,9 +2486,10 @@ class AsyncQueue(AsyncHandle):
         reason: str | None = None,
         replaced_by: int | None = None,
         force: bool = False,
+        bulk: bool = False,
     ) -> CancelReply:
         """Cancel tasks, including leased tasks. See `Queue.cancel`."""
-        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None)
+        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None, bulk=bulk or None)
 
     async def retry(
         self,

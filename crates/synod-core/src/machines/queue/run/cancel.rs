@@ -100,12 +100,15 @@ impl Queues {
         }
     }
 
-    /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates. For a child, its parent decides.
-    pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, reason: Option<&str>) {
+    /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates.
+    ///
+    /// For a child, its parent decides, unless a filter has selected it: a retry by that filter would go past the parent.
+    pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>) {
+        let (reason, is_bulk) = (cancel.reason, cancel.bulk && cx.settings.rules().tells_cancels_apart());
         if cx.settings.rules().loses_no_compensation()
             && !cx.is_outsider
             && self.course(task).grace_ms.is_some()
-            && self.tables.owners.get(task).is_none()
+            && (is_bulk || self.tables.owners.get(task).is_none())
             && !self.has_given_up(task)
             && self.undoing_since(task).is_none()
         {

@@ -147,6 +147,10 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) {
+        let parent = self.tables.owners.get(child).and_then(|owner| self.state_of(owner.parent));
+        if !matches!(parent, Some(State::Dead | State::Cancelled)) {
+            self.note_dropped(child, settings.rules());
+        }
         if self.cancel_gently(child, Some(reason), now, settings, out) {
             self.leave_parent(child, State::Cancelled, now, out);
             self.tables.owners.del(child);

@@ -86,6 +86,9 @@ impl Queues {
             )));
         }
         self.check_before_cancel(task, &results, cx.settings.rules())?;
+        if !retry.force && cx.settings.rules().tells_cancels_apart() {
+            results.keys().try_for_each(|number| self.check_not_undone(task, *number))?;
+        }
         let numbers = results.keys().chain(redone.iter().map(|it| &it.0));
         let out_of_turn = numbers.map(|number| self.followers(task, *number)).find(|it| !it.1.is_empty());
         let mut known = before.clone();
@@ -153,6 +156,17 @@ impl Queues {
             self.warn(task, &format!("`{name}` {REOPENED} {followers} followed its result"));
         }
         Ok(())
+    }
+
+    /// A saga may have compensated for this result, and would go on without what it has undone.
+    fn check_not_undone(&self, task: Serial, number: u32) -> Result<(), Refusal> {
+        let (name, followers) = self.followers(task, number);
+        if followers.is_empty() || !self.has_grace(task) {
+            return Ok(());
+        }
+        Err(conflict(format!(
+            "{followers} followed `{name:.60}` in task {task}, and may have compensated for its result; retry it with `--from STEP`, from the earliest step whose effect it has undone, or add `--force` if it has undone nothing; {NEW_KEYS}"
+        )))
     }
 
     /// The cancel would meet the repeated step, and the program would not reach its compensation.

@@ -11,7 +11,7 @@
 
 use super::super::*;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// How far above a task its saga may be.
@@ -49,31 +49,54 @@ impl<'q> Refunds<'q> {
     }
 
     fn is_saga(&self, view: &View<'_>, task: Serial) -> bool {
-        let queues = self.queues;
         view.scan.looks(1);
-        (queues.has_grace(task) || queues.has_given_up(task))
-            && self.label.is_none_or(|label| queues.labelled(label, task..=task).next().is_some())
+        self.queues.is_saga(task)
+            && self.label.is_none_or(|label| self.queues.labelled(label, task..=task).next().is_some())
     }
 
     fn has_compensated_at(&self, view: &View<'_>, saga: Serial, time: Millis) -> bool {
-        !self.calms.borrow_mut().entry(saga).or_insert_with(|| self.read(view, saga)).contains(&time)
+        let read = || {
+            view.scan.looks(self.queues.run(saga).steps.into());
+            self.queues.calm(saga).0
+        };
+        !self.calms.borrow_mut().entry(saga).or_insert_with(read).contains(&time)
+    }
+}
+
+impl Queues {
+    pub(super) fn is_saga(&self, task: Serial) -> bool {
+        self.has_grace(task) || self.has_given_up(task)
     }
 
-    fn read(&self, view: &View<'_>, saga: Serial) -> Calm {
-        let (queues, opened) = (self.queues, self.queues.opened(saga));
-        let mut rows: Vec<&StepRow> = opened.steps_after(saga, 0).map(|(_, row)| row).collect();
-        view.scan.looks(rows.len() as u64);
-        let trouble = rows.iter().filter(|row| row.is_trouble()).map(|row| row.at).min();
-        rows.retain(|row| !row.name.starts_with('('));
-        let is_explained = match queues.state_of(saga) {
-            Some(State::Dead) => !queues.course(saga).escaped.is_empty(),
+    /// Those of these tasks that a saga has pushed after a cancel, a failure or a timeout.
+    pub(in super::super) fn after_trouble(&self, tasks: &[Serial]) -> BTreeSet<Serial> {
+        let mut troubles = BTreeMap::new();
+        let mut follows = |task: Serial| {
+            let saga = self.tables.origins.get(task).filter(|_| !self.tables.owners.has(task))?.parent;
+            let trouble =
+                troubles.entry(saga).or_insert_with(|| self.is_saga(saga).then(|| self.calm(saga).1)?);
+            (self.tables.tasks.get(task)?.pushed >= (*trouble)?).then_some(task)
+        };
+        tasks.iter().filter(|task| self.is_unfinished(**task)).filter_map(|task| follows(*task)).collect()
+    }
+
+    /// When a saga has not compensated, and the time of its first trouble.
+    pub(super) fn calm(&self, saga: Serial) -> (Calm, Option<Millis>) {
+        let opened = self.opened(saga);
+        let rows = || opened.steps_after(saga, 0).map(|(_, row)| row);
+        let trouble = rows().filter(|row| row.is_trouble()).map(|row| row.at).min();
+        let is_explained = match self.state_of(saga) {
+            Some(State::Dead) => !self.course(saga).escaped.is_empty(),
             state => state == Some(State::Done) || opened.follows_cancel(saga),
         };
-        let waits = rows.iter().filter(|row| !matches!(row.kind, StepKind::Step | StepKind::Hold));
+        // A wait inside of a step may belong to the compensation.
+        let own = rows().filter(|row| row.inside.is_none() && !row.name.starts_with('('));
+        let waits = own.filter(|row| !matches!(row.kind, StepKind::Step | StepKind::Hold));
         let last_wait = (!is_explained).then(|| waits.map(|row| row.began.plus(1)).max().unwrap_or_default());
-        let ends = queues.tables.past_attempts.under(saga).map(|(_, row)| row.at);
+        let ends = self.tables.past_attempts.under(saga).map(|(_, row)| row.at);
         let restart =
-            ends.filter(|at| queues.run(saga).restarts > 0 && trouble.is_none_or(|it| *at < it)).max();
-        restart.unwrap_or_default()..trouble.into_iter().chain(last_wait).min().unwrap_or(Millis(u64::MAX))
+            ends.filter(|at| self.run(saga).restarts > 0 && trouble.is_none_or(|it| *at < it)).max();
+        let end = trouble.into_iter().chain(last_wait).min().unwrap_or(Millis(u64::MAX));
+        (restart.map_or(Millis(0), |at| at.plus(1))..end, trouble)
     }
 }

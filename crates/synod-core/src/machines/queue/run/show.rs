@@ -6,7 +6,7 @@ use crate::machine::Machine as _;
 use crate::machines::{COUNTERS, Pager, Usage, amount};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
-use synod_values::steps::OWES_CANCEL;
+use synod_values::steps::{OWES_COMPENSATION, OWN_ERROR};
 use synod_values::titles;
 
 /// How many waits, and how many children or signals, a sentence names.
@@ -269,8 +269,13 @@ impl Queues {
                     "it was cancelled, and compensates when {when}; `synod queue cancel {task} --force` ends it now"
                 ),
                 false if self.has_given_up(task) => "a step of its compensation has failed for good".into(),
-                false => format!("it {OWES_CANCEL}; a retry continues with that"),
+                false if self.has_own_error(task) && self.owes_cancel(task) => format!(
+                    "it {OWN_ERROR} before it had handled its cancel, and handles that only if a retry gets past the error; check whether it has compensated"
+                ),
+                false => format!("it has ended before it had handled its cancel; {OWES_COMPENSATION}"),
             });
+        } else if self.owes_compensation(task) {
+            say(format!("it has died while it handled a failure; {OWES_COMPENSATION}"));
         }
         self.why_not_undone(task, say);
         if self.shows_question(task) && self.tables.leases.has(task) {
@@ -294,6 +299,9 @@ impl Queues {
         }
         if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
             self.why_withdrawn(task, view.settings.rules(), say);
+            if self.undoing_since(task).is_none() {
+                self.why_dropped(task, say);
+            }
         }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));
     }

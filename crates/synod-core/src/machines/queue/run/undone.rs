@@ -5,7 +5,7 @@ use super::cancel::BETWEEN_TRIES;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
-use synod_values::steps::{DELETED, GIVEN_UP, OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
+use synod_values::steps::{DELETED, GIVEN_UP, LEFT_BEHIND, OUTDATED, PASSED, REOPENED, REPLACED, SHIFTED};
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -113,23 +113,41 @@ impl Queues {
 
     /// The parent that may have done the work of a failed task in another way, and why.
     fn doubted_parent(&self, task: Serial) -> Option<(Serial, &'static str)> {
+        let is_cancelled = self.state_of(task) == Some(State::Cancelled);
         let Some(owner) = self.tables.owners.get(task) else {
-            let pusher = self.tables.origins.get(task)?.parent;
-            return self.is_given_up_with(task, pusher).then_some((pusher, GIVEN_UP));
+            return self.doubted_pusher(task, is_cancelled);
         };
         match owner.parent {
             parent if !self.tables.tasks.has(parent) => Some((parent, DELETED)),
-            parent if self.is_given_up_with(task, parent) => Some((parent, GIVEN_UP)),
+            parent if is_cancelled && self.may_have_compensated(parent) => Some((parent, GIVEN_UP)),
             _ => Some((self.passed_by(task)?, PASSED)),
         }
     }
 
-    /// Whether a task was cancelled with a parent that has ended, and may have compensated.
-    fn is_given_up_with(&self, task: Serial, parent: Serial) -> bool {
-        let has_compensated = || self.has_given_up(parent) || self.opened(parent).follows_cancel(parent);
-        self.state_of(task) == Some(State::Cancelled)
-            && matches!(self.state_of(parent), Some(State::Dead | State::Cancelled))
-            && has_compensated()
+    /// The same for a task that is no child. A dead one counts only if it cannot be a refund of the current run.
+    fn doubted_pusher(&self, task: Serial, is_cancelled: bool) -> Option<(Serial, &'static str)> {
+        let (saga, pushed) = (self.tables.origins.get(task)?.parent, self.tables.tasks.get(task)?.pushed);
+        let calm = self.is_saga(saga).then(|| self.calm(saga).0);
+        if self.may_have_compensated(saga)
+            && (is_cancelled || calm.as_ref().is_some_and(|it| it.contains(&pushed)))
+        {
+            return Some((saga, GIVEN_UP));
+        }
+        (pushed < calm?.start).then_some((saga, LEFT_BEHIND))
+    }
+
+    /// Whether a task has ended, and has undone its work or begun to.
+    fn may_have_compensated(&self, task: Serial) -> bool {
+        matches!(self.state_of(task), Some(State::Dead | State::Cancelled))
+            && (self.has_given_up(task)
+                || self.has_own_error(task)
+                || self.owes_compensation(task) && !self.owes_cancel(task)
+                || self.opened(task).follows_cancel(task))
+    }
+
+    /// Whether a task with a grace period has died without a failed step, for example of a `FatalError` after a refund.
+    pub(super) fn has_own_error(&self, task: Serial) -> bool {
+        self.state_of(task) == Some(State::Dead) && self.has_grace(task) && self.course(task).is_stuck
     }
 
     /// The descendants that have yet to compensate, and those that became done after their parent had given up on them.
@@ -191,7 +209,8 @@ impl Queues {
             } else {
                 ""
             };
-            return format!("its parent has gone on without it; see `synod why {parent}`{own}");
+            let what = if self.has_grace(parent) { LEFT_BEHIND } else { "has gone on without it" };
+            return format!("its parent {what}; see `synod why {parent}`{own}");
         }
         if self.has_given_up(task) && rules.forces_strict_tasks() {
             if let Err(no) = self.check_lost_keys(task, rules) {
@@ -214,13 +233,15 @@ impl Queues {
                     "{}; that keeps the failures which it has handled, such as that of `{name:.60}`; to repeat them with their keys, add `--force`, and `--again STEP` for each",
                     plain("")
                 ),
-                (Ok(()), None) => match self.doubted_parent(task) {
-                    Some((parent, what)) => format!(
-                        "its parent, task {parent}, {what}; unless that has made up for it, {}",
-                        plain("")
-                    ),
-                    None => plain(""),
-                },
+                (Ok(()), None) => {
+                    match self.doubted_parent(task).filter(|_| self.undoing_since(task).is_none()) {
+                        Some((parent, what)) => format!(
+                            "its parent, task {parent}, {what}; unless that has made up for it, {}",
+                            plain("")
+                        ),
+                        None => plain(""),
+                    }
+                }
             },
         }
     }
