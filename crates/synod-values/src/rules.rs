@@ -355,7 +355,7 @@ impl Rules {
         self.0 >= 31
     }
 
-    /// A task with labels remembers a cancel of its own, and a dead child keeps a cancel by a filter.
+    /// A task with labels remembers who has cancelled it, and a dead child keeps a cancel by a filter.
     /// A budget does not cancel what may be a refund, and `again` needs `force` if a saga has gone on from that result.
     pub fn tells_cancels_apart(self) -> bool {
         self.0 >= 31

@@ -12,6 +12,10 @@ pub const GIVEN_UP: &str = "has ended without it, and may have compensated";
 pub const LEFT_BEHIND: &str = "has gone on without it, and may have compensated";
 /// Words of `why` about a task that was not cancelled by a filter.
 pub const DROPPED: &str = "was cancelled on its own, or its run no longer needed it";
+/// Words of `why` about one that was. They follow the filter.
+pub const STOPPED: &str = "has stopped it; of the retries by a filter, only one by the same takes that back";
+/// Words of `why` about a cancelled task that has not ended yet.
+pub const CANCELLING: &str = "it was cancelled, and";
 /// Words of `why` about a task that compensates when it is retried.
 pub const OWES_COMPENSATION: &str = "a retry continues with that";
 /// Words of `why` about a saga whose records do not tell whether it has compensated.

@@ -1,11 +1,13 @@
 """A cancel by label ends the work of a run, but not its refunds."""
 
 import json
+import subprocess
 import time
 from contextlib import suppress
 from typing import Any
 
 import pytest
+from conftest import SYNOD
 from test_erased_runs import run
 from test_sagas import SAGA, fail
 from test_steps import ended, happens
@@ -250,3 +252,11 @@ def test_dead_sagas_are_named_by_what_their_records_tell(client: Client) -> None
     with working(client, order, **SAGA):
         assert [ended(client, task).state for task in (settled, owed)] == ["dead", "dead"]
     assert cancel(client) == {"tasks": [], "dead": [owed], "unknown": [settled]}
+
+
+def test_a_schedule_with_the_label_is_named(client: Client) -> None:
+    for name, label in [("mine", "order=1"), ("other", "order=11"), ("paused", "order=1")]:
+        words = ["every", name, "2h", "--space", client.space_name, "--", "queue", "push", "fees", "--labels", label]
+        subprocess.run([SYNOD, "schedule", *words], capture_output=True, check=True)
+    client.schedule.pause("paused")
+    assert cancel(client) == {"tasks": [], "schedules": ["mine"]}

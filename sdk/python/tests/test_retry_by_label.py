@@ -1,6 +1,7 @@
 """A retry by label does not revive work that was dropped or undone."""
 
 import json
+from contextlib import suppress
 from subprocess import CompletedProcess
 from typing import Any
 
@@ -47,7 +48,7 @@ def test_it_takes_back_only_a_cancel_by_a_filter(client: Client, who: str, is_ch
         assert said == {"tasks": [other, fee]}
         return
     assert said == {"tasks": [other], "skipped": [fee]}
-    assert f"on their own: {fee};" in retry(client, "--state", "cancelled", "--force").stderr
+    assert f"another cancel has stopped: {fee};" in retry(client, "--state", "cancelled", "--force").stderr
     retry(client, "--state", "cancelled", "--force", "--queue", "fees").check_returncode()
     cancel(client)
     assert json.loads(retry(client, "--state", "cancelled", "--json").stdout) == {"tasks": [other, fee]}
@@ -65,11 +66,13 @@ def test_it_skips_the_children_of_a_task_that_was_cancelled_on_its_own(client: C
 
 @pytest.mark.parametrize("trouble", ["cancel", "failure", "own"])
 @pytest.mark.parametrize("state", ["dead", "cancelled"])
-@pytest.mark.parametrize("begins_again", [False, True])
+@pytest.mark.parametrize(("begins_again", "has_fallback"), [(False, False), (True, False), (False, True)])
 def test_it_skips_the_follow_up_of_a_saga_but_not_its_refund(
-    client: Client, trouble: str, state: str, begins_again: bool
+    client: Client, trouble: str, state: str, begins_again: bool, has_fallback: bool
 ) -> None:
     def order(task: Task[Any]) -> None:
+        with suppress(OSError):
+            task.with_options(retries=0).step("first card", fail if has_fallback else list)
         push(task, "fees")
         tick(task)
         try:
@@ -97,7 +100,8 @@ def test_it_skips_the_follow_up_of_a_saga_but_not_its_refund(
     assert states(client, "fees") == [state]
 
 
-def test_force_does_not_deliver_a_refunded_order(client: Client) -> None:
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_force_does_not_deliver_a_refunded_order(client: Client, is_stopped: bool) -> None:
     def order(task: Task[Any]) -> None:
         try:
             task.gather([task.spawn("vans")])
@@ -106,10 +110,14 @@ def test_force_does_not_deliver_a_refunded_order(client: Client) -> None:
             raise
 
     top = client.queue.push("work", labels=["order=1"]).task
-    with working(client, order, **SAGA):
-        happens(client, "suspended", top)
-        kill(client, "vans")
+
+    def van(task: Task[Any]) -> None:
+        task.with_options(retries=0).step("drive", fail)
+
+    with working(client, order, **SAGA), working(client, van, "vans", **SAGA):
         assert ended(client, top).state == "dead"
+    if is_stopped:
+        assert "not compensated" not in run(client, "queue", "cancel", "--label", "order=1").stdout
     assert "may have compensated" in retry(client, "--force").stderr
     assert states(client, "vans") == ["dead"]
 
@@ -152,10 +160,69 @@ def test_a_refund_without_a_budget_is_dead_and_not_cancelled(client: Client) -> 
     assert (states(client, "letters"), states(client, "refunds")) == (["cancelled"], ["ready"])
 
 
-def test_it_skips_a_task_that_was_pushed_again_and_is_done(client: Client) -> None:
+@pytest.mark.parametrize("is_done", [False, True])
+def test_it_skips_a_task_that_was_pushed_again(client: Client, is_done: bool) -> None:
     old, other = (client.queue.push(queue, labels=["order=1"], unique="1").task for queue in ("work", "letters"))
     cancel(client)
-    with working(client, lambda _: None):
-        ended(client, new := client.queue.push("work", labels=["order=1"], unique="1").task)
-    assert f"task {old}: task {new} has the same unique key" in retry(client, "--state", "cancelled").stderr
-    assert [client.queue.show(task).state for task in (old, other)] == ["cancelled", "ready"]
+    new = client.queue.push("work", labels=["order=1"], unique="1").task
+    if is_done:
+        with working(client, lambda _: None):
+            ended(client, new)
+    else:
+        cancel(client)
+    assert f"task {old}: task {new} was pushed later" in retry(client, "--state", "cancelled").stderr
+    assert [client.queue.show(it).state for it in (old, other, new)] == [
+        "cancelled",
+        "ready",
+        "done" if is_done else "ready",
+    ]
+
+
+@pytest.mark.parametrize("how", ["before", "during", "number", "deadline"])
+def test_it_takes_back_no_other_cancel(client: Client, how: str) -> None:
+    def order(task: Task[Any]) -> None:
+        push(task, "fees")
+        task.receive("delivered")
+
+    stays = client.queue.push("letters", labels=["order=1"]).task
+    if how == "deadline":
+        ended(client, client.queue.push("work", labels=["order=1"], deadline_ms=1).task)
+    else:
+        top = client.queue.push("work", labels=["order=1", "student=2"]).task
+        with working(client, order):
+            happens(client, "suspended", top)
+    if how == "before":
+        cancel(client, label="student=2")
+        assert retry(client, "--state", "cancelled").returncode == 3
+    cancel(client)
+    if how in ("during", "number"):
+        run(client, "queue", "cancel", *(["--label", "student=2"] if how == "during" else [top]))
+    assert json.loads(retry(client, "--state", "cancelled", "--json").stdout)["tasks"] == [stays]
+
+
+def test_the_dead_tasks_of_a_stopped_customer_wait_for_its_own_retry(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        with suppress(OSError):
+            task.with_options(retries=0).step("send", fail)
+        push(task, "refunds")
+
+    with working(client, order, **SAGA):
+        ended(client, client.queue.push("work", labels=["order=1"]).task)
+    client.queue.push("fees", labels=["order=1"])
+    client.queue.push("letters", labels=["order=1"])
+    kill(client, "fees")
+    kill(client, "refunds")
+    cancel(client)
+    assert "another cancel has stopped" in run(client, "queue", "retry", "--queue", "fees").stderr
+    retry(client).check_returncode()
+    assert (states(client, "fees"), states(client, "refunds")) == (["dead"], ["ready"])
+    retry(client, "--state", "dead").check_returncode()
+    assert states(client, "fees") == ["ready"]
+
+
+def test_it_names_the_tasks_that_still_compensate(client: Client) -> None:
+    top = client.queue.push("work", labels=["order=1"]).task
+    with working(client, lambda task: task.receive("delivered"), **SAGA):
+        happens(client, "suspended", top)
+    cancel(client)
+    assert f"task {top}: it is still being cancelled" in retry(client, "--state", "cancelled").stderr

@@ -1031,7 +1031,7 @@ export interface QueueCancel {
   reason?: string;
   replaced_by?: number;
   force?: boolean;
-  bulk?: boolean;
+  selected_by?: string;
 }
 
 export interface QueueRetry {

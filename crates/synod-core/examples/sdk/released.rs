@@ -22,7 +22,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "Notify", "add"),
     ("queue", "Expose", "input_modes output_modes"),
     ("queue", "ExposeReply", "input_modes output_modes"),
-    ("queue", "Cancel", "force bulk"),
+    ("queue", "Cancel", "force selected_by"),
     ("queue", "Retry", "inside force children again keep"),
     ("queue", "Throttle", "causes"),
     (

@@ -195,7 +195,7 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         tasks: vec![Serial(n(0)), Serial(n(1)), task],
         reason: None,
         force: false,
-        bulk: false,
+        selected_by: None,
     }));
     queue(queue::Command::Retry(queue::Retry {
         tasks: vec![task],

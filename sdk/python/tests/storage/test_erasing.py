@@ -78,11 +78,11 @@ def test_all_tasks_that_match_are_cancelled_and_retried(tmp_path: Path) -> None:
         assert "no task that matches" in node.cli("queue", "retry", "--label", "n=0", status=3)
         node.do("queue.push", queue="q", unique="0")
         assert "retried 124 tasks, but not task" in node.cli(
-            "queue", "retry", "--queue", "q", "--state", "cancelled", status=1
+            "queue", "retry", "--queue", "q", "--state", "cancelled", "--force", status=1
         )
-        node.do("queue.cancel", tasks=[tasks[1]["task"]], bulk=True)
+        node.do("queue.cancel", tasks=[tasks[1]["task"]])
         node.do("queue.push", queue="q", unique="1")
-        said = node.cli("queue", "retry", "--queue", "q", "--state", "cancelled", status=1)
+        said = node.cli("queue", "retry", "--queue", "q", "--state", "cancelled", "--force", status=1)
         assert ("but not the 2 above" in said, sum(line.startswith("task ") for line in said.splitlines())) == (True, 2)
 
 

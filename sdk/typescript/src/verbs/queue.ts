@@ -1092,8 +1092,8 @@ export interface CancelOptions {
   replacedBy?: number | undefined;
   /** Give the tasks no grace period to compensate. */
   force?: boolean | undefined;
-  /** A filter has selected the tasks, so that a retry by a filter may take them up again. */
-  bulk?: boolean | undefined;
+  /** The label or queue by which the tasks were selected. Only a retry by the same filter takes them up again. */
+  selectedBy?: string | undefined;
 }
 
 /** The named arguments of `queue.retry`. */

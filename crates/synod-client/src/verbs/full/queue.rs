@@ -153,7 +153,7 @@ verb! { "Cancel tasks, including leased tasks. Use it when work is no longer nee
     reason: Option<String> = "Why, in one sentence.",
     replaced_by: Option<u64> = "A replacement task: dependents of the cancelled tasks wait for it instead.",
     force: bool = "Give the tasks no grace period to compensate.",
-    bulk: bool = "A filter has selected the tasks, so that a retry by a filter may take them up again.",
+    selected_by: Option<String> = "The label or queue by which the tasks were selected. Only a retry by the same filter takes them up again.",
 } }
 
 verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts."

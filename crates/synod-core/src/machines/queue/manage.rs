@@ -71,9 +71,7 @@ impl Queues {
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
         for &task in &cancel.tasks {
             self.note_withdrawn(cx, task);
-            if !cancel.bulk {
-                self.note_dropped(task, cx.settings.rules());
-            }
+            self.note_canceller(task, cancel.selected_by, cx.settings.rules());
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
                 if row.state == State::Dead && !cancel.force && cancel.replaced_by.is_none() {
@@ -257,7 +255,7 @@ impl Queues {
     pub(super) fn retry_one(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Result<(), Refusal> {
         self.retry_run(task, cx.settings.rules())?;
         self.revive_task(task, cx.now(), out)?;
-        self.forget_dropped(task);
+        self.forget_stop(task);
         let open = self.open_question(cx, task);
         match open {
             Some(_) => self.shift(task, State::Parked, cx.now(), out),

@@ -193,8 +193,10 @@ record! {
         tracestate: Option<Box<str>>,
         /// The `baggage` of its trace.
         baggage: Option<Box<str>>,
-        /// Whether a cancel has named it, or its parent has gone on without it. Only with labels or an account.
+        /// Whether no retry by a filter should take back its cancel. Only with labels or an account.
         is_dropped: bool,
+        /// The filter of the cancel that has stopped it. Only with labels or an account.
+        stopped_by: Option<Box<str>>,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

@@ -1,5 +1,7 @@
 //! `queue retry` and `queue cancel` for all tasks that match, a page at a time.
 
+mod skips;
+
 use super::words;
 use crate::cli::common::args::{Typed, option};
 use crate::cli::common::exit::{Exit, Failure};
@@ -9,10 +11,9 @@ use crate::cli::grammar;
 use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::{Value, json};
+use skips::{being_cancelled, take_out_doubles, take_out_repeats};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_client::steps::{
-    DELETED, DROPPED, GIVEN_UP, LEFT_BEHIND, OWES_COMPENSATION, OWN_ERROR, PASSED, REPLACED,
-};
+use synod_client::steps::{OWES_COMPENSATION, OWN_ERROR, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -21,8 +22,10 @@ const FILTERS: [(&str, &str, &str); 5] = [
     ("since", "TIME", "Only tasks that were pushed at this time or later"),
     ("until", "TIME", "Only tasks that were pushed before this time"),
 ];
-/// In the order of a task's life, and once more, because tasks move on while they are listed. A dead saga keeps a cancel by label.
-const LIFE: [&str; 8] = ["parked", "waiting", "ready", "leased", "parked", "waiting", "ready", "dead"];
+/// In the order of a task's life, and once more, because tasks move on while they are listed. Dead and cancelled tasks remember a cancel by label.
+const LIFE: [&str; 9] =
+    ["parked", "waiting", "ready", "leased", "parked", "waiting", "ready", "dead", "cancelled"];
+const UNFINISHED: usize = 7;
 const BY_NAME: &str = "retry it by its number, or with `--queue` and `--force`";
 const BATCH: usize = 100;
 /// How often a cancel by label looks for tasks that were pushed while it ran.
@@ -87,54 +90,13 @@ async fn find(
 async fn why(space: &synod_client::Space, task: u64) -> Result<String, Failure> {
     match space.call("queue", "why", &json!({"task": task})).await {
         Err(synod_client::Error::Refused(_)) => Ok(String::new()),
-        reply => Ok(reply?.to_string()),
+        reply => Ok(reply?["because"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()),
     }
 }
 
-/// Takes out the tasks that were pushed again with their unique key, and done.
-async fn take_out_doubles(
-    space: &synod_client::Space,
-    matches: &ArgMatches,
-    found: &mut BTreeMap<u64, Found>,
-    refused: &mut Vec<String>,
-) -> Result<(), Failure> {
-    let done = found.values().any(|it| it.unique.is_some()).then(|| json!({"state": "done"}));
-    let done = find(space, matches, done).await?.into_iter();
-    let newest: BTreeMap<String, u64> = done.filter_map(|(task, it)| Some((it.unique?, task))).collect();
-    found.retain(|task, it| {
-        let later = it.unique.as_ref().and_then(|key| newest.get(key)).filter(|later| *later > task);
-        refused.extend(later.map(|later| {
-            format!("task {task}: task {later} has the same unique key, and is done; to do that work twice, {BY_NAME}")
-        }));
-        later.is_none()
-    });
-    Ok(())
-}
-
-/// Takes out the tasks whose parents may have undone their work or done it in another way, and returns those that were dropped.
-async fn take_out_repeats(
-    space: &synod_client::Space,
-    found: &mut BTreeMap<u64, Found>,
-    force: bool,
-    refused: &mut Vec<String>,
-) -> Result<Vec<u64>, Failure> {
-    let mut dropped = Vec::new();
-    for (task, it) in std::mem::take(found) {
-        let because = why(space, task).await?;
-        let said = |words: [&'static str; 2]| words.into_iter().find(|what| because.contains(what));
-        if let Some(what) = said([GIVEN_UP, LEFT_BEHIND]) {
-            refused.push(format!("task {task}: its parent {what}; if its work is still needed, {BY_NAME}"));
-        } else if because.contains(DROPPED) {
-            dropped.push(task);
-        } else if let Some(what) = said([PASSED, DELETED]).filter(|_| !force) {
-            refused.push(format!(
-                "task {task}: its parent {what}; unless that has made up for it, add `--force`"
-            ));
-        } else {
-            found.insert(task, it);
-        }
-    }
-    Ok(dropped)
+/// What a cancel leaves in its tasks, and a retry must repeat.
+fn filter_of(matches: &ArgMatches) -> &str {
+    matches.word("label").or(matches.word("queue")).unwrap_or_default()
 }
 
 /// Of the cancelled tasks that are dead: those that compensate when they are retried, and those of which no record tells.
@@ -153,6 +115,24 @@ async fn owing(
     Ok((owing, unknown))
 }
 
+/// The running schedules whose commands have this label, as far as the caller may see them.
+async fn scheduled(space: &synod_client::Space, label: &str) -> Result<Vec<Value>, Failure> {
+    let (mut found, label) = (Vec::new(), json!(label).to_string());
+    let all = match Pages::new(space, "schedule", "list", "schedules", json!({})).all().await {
+        Err(synod_client::Error::Refused(_)) => Vec::new(),
+        all => all?,
+    };
+    for name in all.iter().filter(|it| it["state"] == "running").map(|it| &it["schedule"]) {
+        let shown = match space.call("schedule", "show", &json!({"schedule": name})).await {
+            Err(synod_client::Error::Refused(_)) => continue,
+            shown => shown?,
+        };
+        let mut commands = shown["commands"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        found.extend(commands.any(|it| it.contains(&label)).then(|| name.clone()));
+    }
+    Ok(found)
+}
+
 fn named<'t>(tasks: impl IntoIterator<Item = &'t u64>) -> String {
     show::some(&tasks.into_iter().map(u64::to_string).collect::<Vec<_>>(), 20, ", ")
 }
@@ -163,7 +143,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     let is_by_label = name == "cancel" && matches.word("label").is_some();
     let (usual, done) = match name {
         "retry" => (&["dead"][..], "retried"),
-        _ => (&LIFE[..LIFE.len() - usize::from(!is_by_label)], "cancelled"),
+        _ => (&LIFE[..if is_by_label { LIFE.len() } else { UNFINISHED }], "cancelled"),
     };
     let (space, state) = (place.space()?, matches.word("state"));
     let mut fields: Value = serde_json::from_str(&words::object(spec, matches)?)
@@ -178,14 +158,20 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         found.retain(|task, _| !refunds.contains_key(task));
         Ok::<_, Failure>((found, refunds.into_keys().collect::<Vec<_>>()))
     };
-    let (mut found, mut left) = select().await?;
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
+    let resumes = name == "retry" && state == Some("cancelled");
+    let ending = if resumes { being_cancelled(&space, matches).await? } else { Vec::new() };
+    let (mut found, mut left) = select().await?;
+    let ending = ending.into_iter().filter(|task| !found.contains_key(task));
+    refused.extend(
+        ending.map(|task| format!("task {task}: it is still being cancelled; try again when it has ended")),
+    );
     let mut dropped = Vec::new();
     if name == "cancel" {
-        fields["bulk"] = json!(true);
+        fields["selected_by"] = json!(filter_of(matches));
     } else if !(matches.is("force") && matches.word("queue").is_some()) {
+        dropped = take_out_repeats(&space, matches, &mut found, &mut refused).await?;
         take_out_doubles(&space, matches, &mut found, &mut refused).await?;
-        dropped = take_out_repeats(&space, &mut found, matches.is("force"), &mut refused).await?;
     }
     let mut tasks: Vec<u64> = found.into_keys().collect();
     let (mut compensating, mut tried) = (BTreeSet::new(), BTreeSet::new());
@@ -238,9 +224,17 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     }
     let (dead, unknown) =
         if name == "cancel" { owing(&space, matches, &tried).await? } else { Default::default() };
-    let skipped = format!("skipped those that were cancelled on their own: {}", named(&dropped));
-    if changed.is_empty() && refused.is_empty() && [&left, &dead, &unknown].iter().all(|it| it.is_empty()) {
+    let schedules = if is_by_label { scheduled(&space, filter_of(matches)).await? } else { Vec::new() };
+    let skipped = format!("skipped those that another cancel has stopped: {}", named(&dropped));
+    if changed.is_empty()
+        && refused.is_empty()
+        && schedules.is_empty()
+        && [&left, &dead, &unknown].iter().all(|it| it.is_empty())
+    {
         return Err(Failure::nothing(match dropped.is_empty() {
+            true if is_by_label && !tried.is_empty() => {
+                "all tasks that match have ended; a retry by another filter now skips them".into()
+            }
             true => {
                 format!("no task that matches can be {done}; see `synod queue list` with the same filters")
             }
@@ -269,6 +263,13 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             named(&unknown)
         );
         json["unknown"] = json!(unknown);
+    }
+    if !schedules.is_empty() {
+        let names: Vec<_> =
+            schedules.iter().filter_map(Value::as_str).map(|it| show::harmless(it).to_string()).collect();
+        text +=
+            &format!("; schedules that go on until `synod schedule pause`: {}", show::some(&names, 20, ", "));
+        json["schedules"] = json!(schedules);
     }
     if !dropped.is_empty() {
         text += &format!(" and {skipped}");

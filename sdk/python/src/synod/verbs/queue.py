@@ -1656,7 +1656,7 @@ class Queue(Handle):
         reason: str | None = None,
         replaced_by: int | None = None,
         force: bool = False,
-        bulk: bool = False,
+        selected_by: str | None = None,
     ) -> CancelReply:
         """Cancel tasks, including leased tasks.
 
@@ -1667,9 +1667,9 @@ class Queue(Handle):
             reason: Why, in one sentence.
             replaced_by: A replacement task: dependents of the cancelled tasks wait for it instead.
             force: Give the tasks no grace period to compensate.
-            bulk: A filter has selected the tasks, so that a retry by a filter may take them up again.
+            selected_by: The label or queue by which the tasks were selected. Only a retry by the same filter takes them up again.
         """
-        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None, bulk=bulk or None)
+        return self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None, selected_by=selected_by)
 
     def retry(
         self,
@@ -2486,10 +2486,10 @@ class AsyncQueue(AsyncHandle):
         reason: str | None = None,
         replaced_by: int | None = None,
         force: bool = False,
-        bulk: bool = False,
+        selected_by: str | None = None,
     ) -> CancelReply:
         """Cancel tasks, including leased tasks. See `Queue.cancel`."""
-        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None, bulk=bulk or None)
+        return await self._call("cancel", CancelReply, {"tasks": self._many(tasks)}, reason=reason, replaced_by=replaced_by, force=force or None, selected_by=selected_by)
 
     async def retry(
         self,

@@ -102,13 +102,16 @@ impl Queues {
 
     /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates.
     ///
-    /// For a child, its parent decides, unless a filter has selected it: a retry by that filter would go past the parent.
+    /// For a child, its parent decides, unless a filter has selected it and the parent has not made up for it.
     pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>) {
-        let (reason, is_bulk) = (cancel.reason, cancel.bulk && cx.settings.rules().tells_cancels_apart());
+        let (reason, rules) = (cancel.reason, cx.settings.rules());
+        let is_selected = cancel.selected_by.is_some()
+            && rules.tells_cancels_apart()
+            && self.left_behind_by(task, rules).is_none();
         if cx.settings.rules().loses_no_compensation()
             && !cx.is_outsider
             && self.course(task).grace_ms.is_some()
-            && (is_bulk || self.tables.owners.get(task).is_none())
+            && (is_selected || self.tables.owners.get(task).is_none())
             && !self.has_given_up(task)
             && self.undoing_since(task).is_none()
         {
@@ -373,6 +376,7 @@ impl Queues {
             return self.with_course(task, |course| course.cancel = kept);
         }
         self.tables.deadlines.del(task);
+        self.note_canceller(task, None, settings.rules());
         let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
         if !self.cancel_tree(task, Some(reason), now, settings, out) && !is_leased {
             self.note_cancel(task, reason, now, out);

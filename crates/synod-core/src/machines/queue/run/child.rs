@@ -149,7 +149,7 @@ impl Queues {
     ) {
         let parent = self.tables.owners.get(child).and_then(|owner| self.state_of(owner.parent));
         if !matches!(parent, Some(State::Dead | State::Cancelled)) {
-            self.note_dropped(child, settings.rules());
+            self.note_canceller(child, None, settings.rules());
         }
         if self.cancel_gently(child, Some(reason), now, settings, out) {
             self.leave_parent(child, State::Cancelled, now, out);

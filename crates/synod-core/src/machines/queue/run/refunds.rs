@@ -15,10 +15,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// How far above a task its saga may be.
-const GENERATIONS_MAX: usize = 200;
+pub(super) const GENERATIONS_MAX: usize = 200;
 
 /// The times at which a task has not compensated.
 type Calm = Range<Millis>;
+
+/// The moments in the records of a saga that tell its refunds from its other pushes.
+pub(super) struct Marks {
+    /// When its current run began.
+    pub start: Millis,
+    /// Its first cancel, failure or timeout.
+    trouble: Option<Millis>,
+    /// Its last wait, unless a record explains its end.
+    last_wait: Option<Millis>,
+    /// The cancel or failure that has ended it.
+    cause: Option<Millis>,
+}
+
+impl Marks {
+    fn calm(&self) -> Calm {
+        self.start..self.trouble.into_iter().chain(self.last_wait).min().unwrap_or(Millis(u64::MAX))
+    }
+
+    /// Whether this time lies before the compensation that has ended the saga.
+    pub fn precedes_end(&self, time: Millis) -> bool {
+        self.cause.or(self.last_wait).map_or(time < self.calm().end, |end| time < end)
+    }
+}
 
 /// One search, which reads the steps of each saga once.
 pub(in super::super) struct Refunds<'q> {
@@ -57,7 +80,7 @@ impl<'q> Refunds<'q> {
     fn has_compensated_at(&self, view: &View<'_>, saga: Serial, time: Millis) -> bool {
         let read = || {
             view.scan.looks(self.queues.run(saga).steps.into());
-            self.queues.calm(saga).0
+            self.queues.marks(saga).calm()
         };
         !self.calms.borrow_mut().entry(saga).or_insert_with(read).contains(&time)
     }
@@ -73,15 +96,23 @@ impl Queues {
         let mut troubles = BTreeMap::new();
         let mut follows = |task: Serial| {
             let saga = self.tables.origins.get(task).filter(|_| !self.tables.owners.has(task))?.parent;
-            let trouble =
-                troubles.entry(saga).or_insert_with(|| self.is_saga(saga).then(|| self.calm(saga).1)?);
+            let trouble = troubles
+                .entry(saga)
+                .or_insert_with(|| self.is_saga(saga).then(|| self.marks(saga).trouble)?);
             (self.tables.tasks.get(task)?.pushed >= (*trouble)?).then_some(task)
         };
         tasks.iter().filter(|task| self.is_unfinished(**task)).filter_map(|task| follows(*task)).collect()
     }
 
-    /// When a saga has not compensated, and the time of its first trouble.
-    pub(super) fn calm(&self, saga: Serial) -> (Calm, Option<Millis>) {
+    /// Whether a saga has pushed this task at a time at which it may have compensated.
+    pub(super) fn may_be_refund(&self, task: Serial) -> bool {
+        let saga = self.tables.origins.get(task).map(|it| it.parent);
+        let saga = saga.filter(|saga| self.is_saga(*saga) && !self.tables.owners.has(task));
+        saga.zip(self.tables.tasks.get(task))
+            .is_some_and(|(saga, row)| !self.marks(saga).calm().contains(&row.pushed))
+    }
+
+    pub(super) fn marks(&self, saga: Serial) -> Marks {
         let opened = self.opened(saga);
         let rows = || opened.steps_after(saga, 0).map(|(_, row)| row);
         let trouble = rows().filter(|row| row.is_trouble()).map(|row| row.at).min();
@@ -96,7 +127,12 @@ impl Queues {
         let ends = self.tables.past_attempts.under(saga).map(|(_, row)| row.at);
         let restart =
             ends.filter(|at| self.run(saga).restarts > 0 && trouble.is_none_or(|it| *at < it)).max();
-        let end = trouble.into_iter().chain(last_wait).min().unwrap_or(Millis(u64::MAX));
-        (restart.map_or(Millis(0), |at| at.plus(1))..end, trouble)
+        let (escaped, handled) = (self.course(saga).escaped, self.undoing_since(saga));
+        let is_cause = |row: &&StepRow| match row.kind {
+            StepKind::Cancel => opened.follows_cancel(saga),
+            _ => row.is_trouble() && row.order.is_some_and(|it| escaped.contains(&it) || handled == Some(it)),
+        };
+        let cause = rows().filter(is_cause).map(|row| row.at).min();
+        Marks { start: restart.map_or(Millis(0), |at| at.plus(1)), trouble, last_wait, cause }
     }
 }

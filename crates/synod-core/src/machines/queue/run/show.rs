@@ -6,7 +6,7 @@ use crate::machine::Machine as _;
 use crate::machines::{COUNTERS, Pager, Usage, amount};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
-use synod_values::steps::{OWES_COMPENSATION, OWN_ERROR};
+use synod_values::steps::{CANCELLING, OWES_COMPENSATION, OWN_ERROR};
 use synod_values::titles;
 
 /// How many waits, and how many children or signals, a sentence names.
@@ -257,7 +257,7 @@ impl Queues {
         if let Some(at) = self.tables.deadlines.get(task).map(|at| view.clock(at)) {
             say(match self.is_cancelling(task) {
                 true => format!(
-                    "it was cancelled, and may compensate until {at}; `synod queue cancel {task} --force` ends it now"
+                    "{CANCELLING} may compensate until {at}; `synod queue cancel {task} --force` ends it now"
                 ),
                 false => format!("it is cancelled at {at}, unless it has ended"),
             });
@@ -266,7 +266,7 @@ impl Queues {
                 if self.tables.awaits.has(task) { "its children have ended" } else { "a worker takes it" };
             say(match self.is_unfinished(task) {
                 true => format!(
-                    "it was cancelled, and compensates when {when}; `synod queue cancel {task} --force` ends it now"
+                    "{CANCELLING} compensates when {when}; `synod queue cancel {task} --force` ends it now"
                 ),
                 false if self.has_given_up(task) => "a step of its compensation has failed for good".into(),
                 false if self.has_own_error(task) && self.owes_cancel(task) => format!(
@@ -300,7 +300,7 @@ impl Queues {
         if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
             self.why_withdrawn(task, view.settings.rules(), say);
             if self.undoing_since(task).is_none() {
-                self.why_dropped(task, say);
+                self.why_stopped(task, say);
             }
         }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));

@@ -95,7 +95,7 @@ impl Queues {
     }
 
     /// The parent that has acted on the failure of a task, if it can compensate and the task has nothing left to undo.
-    fn left_behind_by(&self, task: Serial, rules: Rules) -> Option<Serial> {
+    pub(super) fn left_behind_by(&self, task: Serial, rules: Rules) -> Option<Serial> {
         let parent = self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?.parent;
         let is_saga = self.has_grace(parent) && (rules.guards_all_children() || self.has_grace(task));
         let has_given_up = rules.asks_before_retries() && self.course(parent).has_given_up;
@@ -124,16 +124,16 @@ impl Queues {
         }
     }
 
-    /// The same for a task that is no child. A dead one counts only if it cannot be a refund of the current run.
+    /// The same for a task that is no child. A dead one does not count if the last compensation has pushed it.
     fn doubted_pusher(&self, task: Serial, is_cancelled: bool) -> Option<(Serial, &'static str)> {
         let (saga, pushed) = (self.tables.origins.get(task)?.parent, self.tables.tasks.get(task)?.pushed);
-        let calm = self.is_saga(saga).then(|| self.calm(saga).0);
+        let marks = self.is_saga(saga).then(|| self.marks(saga));
         if self.may_have_compensated(saga)
-            && (is_cancelled || calm.as_ref().is_some_and(|it| it.contains(&pushed)))
+            && (is_cancelled || marks.as_ref().is_some_and(|it| it.precedes_end(pushed)))
         {
             return Some((saga, GIVEN_UP));
         }
-        (pushed < calm?.start).then_some((saga, LEFT_BEHIND))
+        (pushed < marks?.start).then_some((saga, LEFT_BEHIND))
     }
 
     /// Whether a task has ended, and has undone its work or begun to.

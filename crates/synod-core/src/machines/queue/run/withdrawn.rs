@@ -1,12 +1,10 @@
 //! Children that were cancelled by themselves, such as one order of a batch whose customer has withdrawn it.
 //!
 //! A retry of the parent continues such children only if nothing else has ended the parent.
-//! A retry by a filter skips all tasks with labels that were cancelled in this way, or that their parents no longer needed.
 
 use super::super::*;
 use super::reopen::{Failure, with_causes};
 use crate::rules::Rules;
-use synod_values::steps::DROPPED;
 
 impl Queues {
     /// Before a cancel that names this task. A parent that cancels its own children wants them back in a retry.
@@ -20,35 +18,6 @@ impl Queues {
         self.unseal(parent);
         if self.tables.steps.get(&(parent, step)).is_some_and(|row| row.child() == Some(task)) {
             self.set_withdrawn(parent, step, true);
-        }
-    }
-
-    pub(in super::super) fn note_dropped(&mut self, task: Serial, rules: Rules) {
-        let is_open = self.state_of(task).is_some_and(|state| state != State::Done);
-        if rules.tells_cancels_apart() && is_open && self.has_labels(task) {
-            self.with_extra(task, |extra| extra.is_dropped = true);
-        }
-    }
-
-    /// At a retry. One that only continues a compensation does not take the cancel back.
-    pub(in super::super) fn forget_dropped(&mut self, task: Serial) {
-        if self.is_dropped(task) && !self.is_cancelling(task) {
-            self.with_extra(task, |extra| extra.is_dropped = false);
-        }
-    }
-
-    fn is_dropped(&self, task: Serial) -> bool {
-        self.tables.extras.get(task).is_some_and(|extra| extra.is_dropped)
-    }
-
-    /// The sentence for an ended task that a retry by a filter skips. Its children were cancelled with it.
-    pub(super) fn why_dropped(&self, task: Serial, say: &mut impl FnMut(String)) {
-        let is_cancelled = self.state_of(task) == Some(State::Cancelled);
-        let mut above = self.owners_of(task).filter(|_| is_cancelled);
-        if self.is_dropped(task) {
-            say(format!("it {DROPPED}, so a retry by a filter skips it"));
-        } else if let Some(owner) = above.find(|owner| self.is_dropped(*owner)) {
-            say(format!("task {owner}, above it, {DROPPED}, so a retry by a filter skips both"));
         }
     }
 

@@ -248,8 +248,8 @@ verbs! {
             replaced_by: Option<Serial>,
             /// Give the tasks no grace period to compensate.
             force: bool,
-            /// A filter has selected the tasks, so that a retry by a filter may take them up again.
-            bulk: bool,
+            /// The label or queue by which the tasks were selected. Only a retry by the same filter takes them up again.
+            selected_by: Option<&'a str> [0..=1000],
         } -> Cancelled: Reserved Write does [Destroys] on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Invalid]
             model "Use it when work is no longer needed; the holder of a cancelled task gets `stale`." example r#"{"tasks":[871]}"#,
         /// Retry dead or cancelled tasks.

@@ -1,0 +1,58 @@
+//! Remembers who has cancelled a task with labels, so that a retry by a filter takes back only the cancel by that filter.
+//!
+//! ```text
+//!   a cancel by a filter ──▶ stopped ── a cancel by another filter ──┐
+//!   a cancel by its number · its deadline · its parent goes on ──────┴──▶ dropped
+//! ```
+//!
+//! The node only tells this in `why`. The command line selects the tasks, and skips the others.
+
+use super::super::*;
+use super::refunds::GENERATIONS_MAX;
+use crate::rules::Rules;
+use synod_values::steps::{DROPPED, STOPPED};
+
+impl Queues {
+    /// At a cancel, also of a task that has ended already.
+    pub(in super::super) fn note_canceller(&mut self, task: Serial, filter: Option<&str>, rules: Rules) {
+        let is_open = self.state_of(task).is_some_and(|state| state != State::Done);
+        if rules.tells_cancels_apart() && is_open && self.has_labels(task) {
+            self.with_extra(task, |extra| match filter {
+                Some(filter) if extra.stopped_by.as_deref().is_none_or(|it| it == filter) => {
+                    extra.stopped_by = Some(filter.into());
+                }
+                _ => extra.is_dropped = true,
+            });
+        }
+    }
+
+    /// At a retry. One that only continues a compensation does not take the cancel back.
+    pub(in super::super) fn forget_stop(&mut self, task: Serial) {
+        if self.stop_of(task).is_some() && !self.is_cancelling(task) {
+            self.with_extra(task, |extra| (extra.is_dropped, extra.stopped_by) = (false, None));
+        }
+    }
+
+    /// The filter that has stopped a task; none if it is dropped.
+    fn stop_of(&self, task: Serial) -> Option<Option<&str>> {
+        let extra = self.tables.extras.get(task)?;
+        if extra.is_dropped { Some(None) } else { extra.stopped_by.as_deref().map(Some) }
+    }
+
+    /// The sentence for a dead or cancelled task. A cancelled one shares the fate of those that have led to it.
+    pub(super) fn why_stopped(&self, task: Serial, say: &mut impl FnMut(String)) {
+        let is_dead = self.state_of(task) == Some(State::Dead);
+        let line = self.with_ancestors(task).take(if is_dead { 1 } else { GENERATIONS_MAX });
+        let stops: Vec<_> = line.filter_map(|it| Some((it, self.stop_of(it)?))).collect();
+        match stops.iter().find(|it| it.1.is_none()).or(stops.first()) {
+            Some((it, None)) if *it == task => say(format!("it {DROPPED}, so a retry by a filter skips it")),
+            Some((it, None)) => {
+                say(format!("task {it}, above it, {DROPPED}, so a retry by a filter skips both"))
+            }
+            Some((_, Some(filter))) if !(is_dead && self.may_be_refund(task)) => {
+                say(format!("a cancel by `{filter}` {STOPPED}"));
+            }
+            _ => {}
+        }
+    }
+}
