@@ -133,7 +133,8 @@ impl Model {
             Action::RetryCancelled => {
                 let Some(task) = self.cancelled.pop_first() else { return };
                 world.run_as(OWNER, "queue.retry", one(task));
-                self.free.insert(task);
+                self.held.insert(task);
+                self.is_asked = true;
             }
             Action::Restore => {
                 restore(world);

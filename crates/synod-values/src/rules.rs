@@ -356,6 +356,7 @@ impl Rules {
     }
 
     /// A task with labels remembers who has cancelled it, and a dead child keeps a cancel by a filter.
+    /// A task that waits for a person's yes remembers it too, and asks again when that cancel is taken back.
     /// A budget does not cancel what may be a refund, and `again` needs `force` if a saga has gone on from that result.
     pub fn tells_cancels_apart(self) -> bool {
         self.0 >= 31

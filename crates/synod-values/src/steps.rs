@@ -14,6 +14,8 @@ pub const LEFT_BEHIND: &str = "has gone on without it, and may have compensated"
 pub const DROPPED: &str = "was cancelled on its own, or its run no longer needed it";
 /// Words of `why` about one that was. They follow the filter.
 pub const STOPPED: &str = "has stopped it; of the retries by a filter, only one by the same takes that back";
+/// Words of `why` about an ended task that needs a person's yes.
+pub const UNAPPROVED: &str = "was not approved";
 /// Words of `why` about a cancelled task that has not ended yet.
 pub const CANCELLING: &str = "it was cancelled, and";
 /// Words of `why` about a task that compensates when it is retried.

@@ -29,7 +29,7 @@ fn secrets(dir: &Path) -> BTreeSet<String> {
 }
 
 /// A node made of the backup in `dir`, in a house of its own.
-fn restored(dir: &Path) -> House {
+pub fn restored(dir: &Path) -> House {
     let mut house = House::empty();
     let said = house.run(&["restore", dir.to_str().unwrap()]);
     assert_eq!(said.exit, 0, "{said:?}");

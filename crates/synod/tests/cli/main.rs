@@ -37,6 +37,7 @@ mod race;
 mod reach;
 mod redact;
 mod repositories;
+mod resumes;
 mod rights;
 mod sandbox;
 mod schedules;

@@ -104,7 +104,9 @@ impl Queues {
             tally.kept -= from.ended() as u64;
         });
         if from.ended() != to.ended() {
-            self.tables.repeats.del(task);
+            if to.ended() && self.tables.repeats.del(task) {
+                self.with_extra(task, |extra| extra.was_held = true);
+            }
             self.count_open(task, if to.ended() { -1 } else { 1 });
             if to.ended() && !self.tables.spent.is_empty() {
                 // The question about its budget may be needless now.

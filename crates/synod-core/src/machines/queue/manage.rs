@@ -197,6 +197,7 @@ impl Queues {
                 continue;
             }
             match self.matter(task) {
+                Some(Matter::Task) if self.asks_again(task) => {}
                 Some(Matter::Task) if cx.rank >= Rank::Person => {
                     self.with_extra(task, |extra| {
                         (extra.matter, extra.question, extra.answered) = (None, None, None);
@@ -256,6 +257,7 @@ impl Queues {
         self.retry_run(task, cx.settings.rules())?;
         self.revive_task(task, cx.now(), out)?;
         self.forget_stop(task);
+        self.hold_again(cx, task, out);
         let open = self.open_question(cx, task);
         match open {
             Some(_) => self.shift(task, State::Parked, cx.now(), out),
@@ -267,7 +269,7 @@ impl Queues {
         }
         out.event(&TaskRetried { task });
         if let Some((question, options, asker)) = open {
-            self.question(task, &question, options, asker, None, out);
+            self.question(task, &question, options, asker, self.matter(task), out);
         }
         Ok(())
     }
@@ -301,12 +303,12 @@ impl Queues {
         Ok(())
     }
 
-    /// Takes the question that a retried task was cancelled with, its options and its asker. Only a person's retry drops it.
+    /// Takes the question that a retried task was cancelled with, its options and its asker. A person's retry drops it, unless the node asks for a yes.
     fn open_question(&mut self, cx: &Context<'_>, task: Serial) -> Option<OpenQuestion> {
         self.tables.extras.get(task)?.question.as_ref().filter(|_| cx.settings.rules().checks_causes())?;
         let extra = self.tables.extras.edit(task)?;
         let open = (extra.question.take()?, std::mem::take(&mut extra.options), extra.asker.take());
-        if cx.rank < Rank::Person {
+        if cx.rank < Rank::Person || extra.matter.is_some() {
             return Some(open);
         }
         // The answer to an earlier question would pass for the answer to this one.
@@ -458,6 +460,7 @@ impl Queues {
             if self.tables.tasks.get(task).is_none_or(|row| row.state.ended()) {
                 continue;
             }
+            self.note_canceller(task, None, cx.settings.rules());
             if is_gentle {
                 self.cancel_tree(task, Some("purged"), cx.now(), cx.settings, out);
             } else {

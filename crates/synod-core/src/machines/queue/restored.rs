@@ -122,15 +122,29 @@ impl Queues {
     /// Follows the answer.
     pub(super) fn decide_repeats(&mut self, yes: bool, cx: &Context<'_>, out: &mut Out) {
         for task in self.tables.repeats.iter().collect::<Vec<_>>() {
-            if !self.tables.repeats.del(task) {
-                continue;
-            }
-            if !yes {
+            if !yes && self.tables.repeats.has(task) {
+                self.note_canceller(task, None, cx.settings.rules());
                 self.cancel_one(task, Some("a person said no after a restore"), cx.now(), cx.settings, out);
-            } else if self.state_of(task) == Some(State::Waiting)
+            } else if self.tables.repeats.del(task)
+                && self.state_of(task) == Some(State::Waiting)
                 && self.advance(task, cx.now(), out) == State::Ready
             {
                 out.event(&TaskReady { task });
+            }
+        }
+    }
+
+    pub(super) fn is_or_was_held(&self, task: Serial) -> bool {
+        self.tables.repeats.has(task) || self.tables.extras.get(task).is_some_and(|extra| extra.was_held)
+    }
+
+    /// At a retry. Only a yes frees a held task, so a cancel and a retry together must not.
+    pub(super) fn hold_again(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) {
+        if self.tables.extras.get(task).is_some_and(|extra| extra.was_held) {
+            self.with_extra(task, |extra| extra.was_held = false);
+            if cx.settings.hold_after_restore > 0 {
+                self.tables.repeats.put(task);
+                self.ask_about_repeats(out);
             }
         }
     }

@@ -193,10 +193,12 @@ record! {
         tracestate: Option<Box<str>>,
         /// The `baggage` of its trace.
         baggage: Option<Box<str>>,
-        /// Whether no retry by a filter should take back its cancel. Only with labels or an account.
+        /// Whether no retry by a filter should take back its cancel. See `run/stops.rs` for the tasks that record it.
         is_dropped: bool,
-        /// The filter of the cancel that has stopped it. Only with labels or an account.
+        /// The filter of the cancel that has stopped it, in the same tasks.
         stopped_by: Option<Box<str>>,
+        /// Whether it has ended while it was held after a restore.
+        was_held: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

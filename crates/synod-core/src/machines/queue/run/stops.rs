@@ -1,22 +1,25 @@
 //! Remembers who has cancelled a task with labels, so that a retry by a filter takes back only the cancel by that filter.
 //!
 //! ```text
-//!   a cancel by a filter ──▶ stopped ── a cancel by another filter ──┐
-//!   a cancel by its number · its deadline · its parent goes on ──────┴──▶ dropped
+//!   a cancel by a filter ──▶ stopped ── a cancel by another filter ───────────┐
+//!   a cancel by its number · a purge · its deadline · its parent goes on ─────┴──▶ dropped
 //! ```
 //!
+//! A task that waits for a person's yes remembers it without labels too, because a retry by a filter must not be that yes.
 //! The node only tells this in `why`. The command line selects the tasks, and skips the others.
 
 use super::super::*;
 use super::refunds::GENERATIONS_MAX;
+use crate::machines::Matter;
 use crate::rules::Rules;
-use synod_values::steps::{DROPPED, STOPPED};
+use synod_values::steps::{DROPPED, STOPPED, UNAPPROVED};
 
 impl Queues {
     /// At a cancel, also of a task that has ended already.
     pub(in super::super) fn note_canceller(&mut self, task: Serial, filter: Option<&str>, rules: Rules) {
         let is_open = self.state_of(task).is_some_and(|state| state != State::Done);
-        if rules.tells_cancels_apart() && is_open && self.has_labels(task) {
+        let needs_yes = || self.matter(task) == Some(Matter::Task) || self.is_or_was_held(task);
+        if rules.tells_cancels_apart() && is_open && (self.has_labels(task) || needs_yes()) {
             self.with_extra(task, |extra| match filter {
                 Some(filter) if extra.stopped_by.as_deref().is_none_or(|it| it == filter) => {
                     extra.stopped_by = Some(filter.into());
@@ -37,6 +40,21 @@ impl Queues {
     fn stop_of(&self, task: Serial) -> Option<Option<&str>> {
         let extra = self.tables.extras.get(task)?;
         if extra.is_dropped { Some(None) } else { extra.stopped_by.as_deref().map(Some) }
+    }
+
+    /// Whether a filter has stopped the task before its question was answered, so that a retry asks again.
+    pub(in super::super) fn asks_again(&self, task: Serial) -> bool {
+        self.stop_of(task).flatten().is_some()
+            && self.tables.extras.get(task).is_some_and(|extra| extra.question.is_some())
+    }
+
+    /// The sentence for a dead or cancelled task that a person's retry would approve.
+    pub(super) fn why_unapproved(&self, task: Serial, say: &mut impl FnMut(String)) {
+        if self.matter(task) == Some(Matter::Task) && !self.asks_again(task) {
+            let answered = self.tables.extras.get(task).and_then(|extra| extra.answered.as_ref());
+            let no = answered.map_or(String::new(), |by| format!("`{}` has said no, so ", by.agent));
+            say(format!("{no}it {UNAPPROVED}; a person's retry by its number approves it"));
+        }
     }
 
     /// The sentence for a dead or cancelled task. A cancelled one shares the fate of those that have led to it.

@@ -1,7 +1,7 @@
-//! The tasks that a retry by a filter leaves out, because it would revive work that was withdrawn, undone or done.
+//! The tasks that a retry by a filter leaves out, because it would revive work that was withdrawn, refused, undone or done.
 
 use super::*;
-use synod_client::steps::{CANCELLING, DELETED, DROPPED, GIVEN_UP, LEFT_BEHIND, PASSED, STOPPED};
+use synod_client::steps::{CANCELLING, DELETED, DROPPED, GIVEN_UP, LEFT_BEHIND, PASSED, STOPPED, UNAPPROVED};
 
 /// Takes out the tasks that were pushed again with their unique key. The node refuses them while the new one runs.
 pub async fn take_out_doubles(
@@ -25,7 +25,7 @@ pub async fn take_out_doubles(
     Ok(())
 }
 
-/// Takes out the tasks whose parents may have undone their work or done it in another way, and returns those that another cancel has ended.
+/// Takes out the tasks whose parents may have undone their work or done it in another way, and returns those that another cancel or a no has ended.
 pub async fn take_out_repeats(
     space: &synod_client::Space,
     matches: &ArgMatches,
@@ -42,7 +42,7 @@ pub async fn take_out_repeats(
         let said = |words: [&'static str; 2]| words.into_iter().find(|what| because.contains(what));
         if let Some(what) = said([GIVEN_UP, LEFT_BEHIND]) {
             refused.push(format!("task {task}: its parent {what}; if its work is still needed, {BY_NAME}"));
-        } else if because.contains(DROPPED) || is_stopped(&because) {
+        } else if said([DROPPED, UNAPPROVED]).is_some() || is_stopped(&because) {
             dropped.push(task);
         } else if let Some(what) = said([PASSED, DELETED]).filter(|_| !force) {
             refused.push(format!(
