@@ -394,10 +394,22 @@ impl Node {
     ///
     /// Others may still have a reference to the node. All that they ask of it fails from now on.
     pub fn stop(&self) {
+        if self.end_loops() {
+            self.home.retire();
+        }
+    }
+
+    /// The same for a node that will start again at its address. `node.json` stays, so that clients wait for it.
+    pub fn stop_for_restart(&self) {
+        self.end_loops();
+    }
+
+    /// Returns false if they had ended before.
+    fn end_loops(&self) -> bool {
         // The checkpointer ends when its channel closes; it is not joined.
         let loops: Vec<_> = locked(&self.threads).drain(..).skip(1).collect();
         if loops.is_empty() {
-            return;
+            return false;
         }
         if let Some(cluster) = &self.cluster {
             let own = cluster.clone();
@@ -412,7 +424,7 @@ impl Node {
         if let Some(cluster) = &self.cluster {
             cluster.stop();
         }
-        self.home.retire();
+        true
     }
 }
 

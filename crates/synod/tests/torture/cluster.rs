@@ -5,7 +5,7 @@
 
 use crate::common::client::{Client, bytes, find};
 use crate::common::process::{Process, output, synod, verify_clean};
-use crate::common::{file_holds, is_long, until};
+use crate::common::{about, file_holds, is_long, until};
 use crate::hosts::isolated;
 use crate::members::{Anywhere, Cluster, cluster_status, free_address, told};
 use rustix::process::{Pid, Signal, kill_process};
@@ -288,6 +288,34 @@ fn a_member_fetches_only_what_it_missed_while_the_log_has_that() {
     isolated(|| {
         let dir = tempfile::tempdir().unwrap();
         misses_too_much(Cluster::start(dir.path()), true);
+    });
+}
+
+#[test]
+fn commands_wait_for_a_member_that_restarts_itself() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let mut cluster = Cluster::start(dir.path());
+        let (data, over) = (cluster.dirs[1].clone(), AtomicBool::new(false));
+        let (before, runs) = (about(&data), || !over.load(SeqCst));
+        std::thread::scope(|scope| {
+            let _over = Until(&over);
+            // The SDKs find the node through this file too.
+            scope.spawn(|| {
+                while runs() {
+                    assert_eq!(about(&data), before);
+                    std::thread::yield_now();
+                }
+            });
+            scope.spawn(|| {
+                let increment = ["kv", "increment", "count", "--space", "default", "--patience", "60s"];
+                (1..).take_while(|_| runs()).for_each(|n| assert_eq!(told(&data, &increment)["value"], n));
+            });
+            cluster.tell(1, &["cluster", "rotate"]);
+            until("three voters", || cluster.is_whole().then_some(()));
+        });
+        assert!(cluster.nodes[1].take().unwrap().stop().success());
+        assert!(about(&data).is_null());
     });
 }
 

@@ -206,9 +206,12 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         served
     });
     runtime.shutdown_background();
+    if served.is_ok() && *renewed.borrow() {
+        node.stop_for_restart();
+        return Err(start_again(listens));
+    }
     node.stop();
     match served {
-        Ok(()) if *renewed.borrow() => Err(start_again(listens)),
         Ok(()) => {
             say("stopped");
             Ok(Exit::Done)

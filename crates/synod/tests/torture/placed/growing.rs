@@ -123,10 +123,15 @@ fn copying(all: &Placed) -> usize {
     until("a copy in progress", || all.running().into_iter().find(copies))
 }
 
-/// The same for a command that starts moves. They may be over when it returns.
+/// Runs a command on the sixth machine. That may have been away during a move, and then restarts itself.
+fn operate(all: &Placed, line: &str) {
+    all.json(5, &format!("{line} --patience 60s"));
+}
+
+/// Returns a machine that is copying a space for a command. The moves may be over when the command returns.
 fn copying_for(all: &Placed, line: &str) -> usize {
     std::thread::scope(|scope| {
-        scope.spawn(|| all.json(5, line));
+        scope.spawn(|| operate(all, line));
         copying(all)
     })
 }
@@ -187,7 +192,7 @@ fn nothing_is_lost_doubled_or_stale_while_spaces_move_on_slow_links_with_kills_a
 
             partition(&all, copying_for(&all, "cluster drain 1 --no-wait"), known);
             crash(&mut all, 0, known);
-            all.json(5, "cluster remove 1");
+            operate(&all, "cluster remove 1");
             assert!(known.spaces.iter().all(|space| !all.folder(0, space).exists()));
             all.kill(0);
             all.settle();
