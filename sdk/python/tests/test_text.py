@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from hashlib import sha256
 from http.client import HTTPConnection
@@ -109,27 +110,28 @@ def test_a_long_text_is_read_in_pages(client: Client) -> None:
     assert client.text.copy("long").text == content
 
 
-def test_threads_share_a_copy(node: Node, client: Client) -> None:
+def test_threads_share_a_copy(tmp_path: Path, request: pytest.FixtureRequest) -> None:
     """Threads edit and sync two copies while the node restarts."""
+    # The shared node has the spaces of all earlier tests, and three of its starts can outlast a client's patience.
+    node = Node(tmp_path)
+    request.addfinalizer(node.kill)
+    client = Client(data=tmp_path)
     client.text.write("notes", content="")
     copies = [client.text.copy("notes") for _ in range(2)]
-    restarts = Thread(target=lambda: [(node.kill(), node.start()) for _ in range(3)])
 
     def work(copy: TextCopy, random: Random) -> None:
         edits = 0
-        while restarts.is_alive() or edits < 100:
+        while not restarts.done() or edits < 100:
             with copy.lock:
                 scribble(copy, random)
             if random.random() < 0.3:
                 client.text.sync(copy)
             edits += 1
 
-    restarts.start()
-    threads = [Thread(target=work, args=(copies[n % 2], Random(n))) for n in range(4)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    with ThreadPoolExecutor(5) as pool:
+        restarts = pool.submit(lambda: [(node.kill(), node.start()) for _ in range(3)])
+        for job in [restarts, *(pool.submit(work, copies[n % 2], Random(n)) for n in range(4))]:
+            job.result()
     for copy in (*copies, *copies):
         client.text.sync(copy)
     assert copies[0].text == copies[1].text == client.text.read("notes").content
