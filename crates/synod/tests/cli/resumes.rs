@@ -92,6 +92,30 @@ fn a_resume_does_not_free_a_task_that_is_held_after_a_restore() {
     answer_all(&house, "cancel them");
     house.ask(&format!("queue retry {task}"));
     assert_eq!(house.ask(&format!("queue show {task}"))["state"], "waiting");
+
+    answer_all(&house, "cancel them");
+    house.ask("space set hold_after_restore 0");
+    house.ask(&format!("queue retry {task}"));
+    assert_eq!(house.ask(&format!("queue show {task}"))["state"], "ready");
+}
+
+#[test]
+fn a_spawned_child_asks_for_its_approval_again_after_a_resume() {
+    let house = House::open();
+    house.ask("fleet protect queue.push pay");
+    let order = house.ask("queue push orders 1 --labels order=1")["task"].take();
+    let spawn = || {
+        let fence = tasks(&house, "claim orders --lease-ms 1h --as heron")[0]["fence"].take();
+        let step = format!("--step pay --parent {order} --fence {fence} --as heron");
+        house.ask(&format!("queue push pay 1 {step}"))["task"].take()
+    };
+    let child = spawn();
+    house.ask("queue cancel --label order=1");
+    house.ask("queue retry --label order=1 --state cancelled");
+    assert_eq!(spawn(), child);
+    assert!(tasks(&house, "claim pay --as wren").is_empty(), "it runs without a yes");
+    answer_all(&house, "yes");
+    assert_eq!(tasks(&house, "claim pay --as wren")[0]["task"], child);
 }
 
 #[test]
