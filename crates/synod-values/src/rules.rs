@@ -362,6 +362,12 @@ impl Rules {
         self.0 >= 31
     }
 
+    /// The retry of a parent continues a child that needs a person's yes, with its steps and keys, and asks for that yes.
+    /// A child that a spawn replaces remembers it.
+    pub fn continues_protected_children(self) -> bool {
+        self.0 >= 31
+    }
+
     /// A conflict among the commands of a schedule is an unmet condition only if it is about a revision.
     pub fn tells_conflicts_from_conditions(self) -> bool {
         self.0 >= 31

@@ -59,6 +59,33 @@ def test_a_compensation_can_be_approved(client: Client) -> None:
     assert client.kv.value("paid") == 1
 
 
+@pytest.mark.parametrize("confirms", ["signal", "question"])
+def test_an_approved_child_pays_once_after_the_retry_of_its_parent(client: Client, confirms: str) -> None:
+    keys = []
+
+    def payout(task: Task) -> Any:
+        task.step("pay", lambda: keys.append(task.step_key))
+        return task.receive("confirmed") if confirms == "signal" else task.ask("confirmed?")
+
+    client.fleet.protect("queue.push", "payouts")
+    parent = client.queue.push("work").task
+    with working(client, lambda task: task.gather([task.spawn("payouts")])), working(client, payout, "payouts"):
+        child = question(client)
+        client.queue.answer(child, "yes")
+        parks = stops(client, child)
+        next(parks)
+        waits = client.events(after="0", event="queue.suspended")
+        next(parks if confirms == "question" else (it for it in waits if it.data["task"] == child))
+        client.queue.cancel([parent])
+        client.queue.retry([parent])
+        assert ("may it go on" if confirms == "signal" else "confirmed?") in next(parks).question
+        client.queue.answer(child, "yes")
+        if confirms == "signal":
+            client.queue.signal(child, "confirmed", "yes")
+        assert next(stops(client, parent)).result == ["yes"]
+    assert len(keys) == 1
+
+
 def test_budgets_are_shown_as_they_hold(client: Client) -> None:
     client.kv.put("any", 1)
     words = [SYNOD, "fleet", "budget", "--space", client.space.show().name, "account"]

@@ -33,6 +33,7 @@ mod moving;
 mod pauses;
 mod people;
 mod pipelines;
+mod protected_children;
 mod race;
 mod reach;
 mod redact;

@@ -19,14 +19,14 @@ enum Fate {
     Ended,
 }
 
-fn tasks(house: &House, line: &str) -> Vec<Value> {
+pub fn tasks(house: &House, line: &str) -> Vec<Value> {
     let said = house.run(&format!("queue {line} --json").split(' ').collect::<Vec<_>>());
     assert!(matches!(said.exit, 0 | 3), "{line}: {said:?}");
     let reply: Value = serde_json::from_str(&said.out).unwrap_or_default();
     reply["tasks"].as_array().cloned().unwrap_or_default()
 }
 
-fn answer_all(house: &House, answer: &str) {
+pub fn answer_all(house: &House, answer: &str) {
     for question in tasks(house, "list --state parked") {
         house.json(&["answer", &question["task"].to_string(), answer]);
     }
@@ -100,22 +100,14 @@ fn a_resume_does_not_free_a_task_that_is_held_after_a_restore() {
 }
 
 #[test]
-fn a_spawned_child_asks_for_its_approval_again_after_a_resume() {
+fn why_does_not_promise_to_resume_what_was_refused() {
     let house = House::open();
     house.ask("fleet protect queue.push pay");
-    let order = house.ask("queue push orders 1 --labels order=1")["task"].take();
-    let spawn = || {
-        let fence = tasks(&house, "claim orders --lease-ms 1h --as heron")[0]["fence"].take();
-        let step = format!("--step pay --parent {order} --fence {fence} --as heron");
-        house.ask(&format!("queue push pay 1 {step}"))["task"].take()
-    };
-    let child = spawn();
-    house.ask("queue cancel --label order=1");
-    house.ask("queue retry --label order=1 --state cancelled");
-    assert_eq!(spawn(), child);
-    assert!(tasks(&house, "claim pay --as wren").is_empty(), "it runs without a yes");
-    answer_all(&house, "yes");
-    assert_eq!(tasks(&house, "claim pay --as wren")[0]["task"], child);
+    let task = house.ask("queue push pay 1 --labels order=1 --as heron")["task"].to_string();
+    answer_all(&house, "no");
+    tasks(&house, "cancel --label order=1");
+    let why = house.run(&["why", &task]).out;
+    assert!(why.contains("was not approved") && !why.contains("takes that back"), "{why}");
 }
 
 #[test]

@@ -10,7 +10,7 @@
 
 use super::*;
 use crate::machine::Caller;
-use crate::machines::{Halt, Matter, Question};
+use crate::machines::{Halt, Matter, Question, let_go};
 use crate::refusal::{self, Reason};
 
 /// The queue of the questions that are not about one task.
@@ -117,18 +117,34 @@ impl Queues {
 
     /// A new task that must not be carried out without a person's yes.
     pub(super) fn await_yes(&mut self, task: Serial, cx: &Context<'_>, out: &mut Out) {
+        let (name, queue) = (&cx.caller.name, self.queue_of(task));
+        let text = format!("`{name}` pushed this task to `{queue}`; may it be carried out?");
+        self.park_for_yes(task, &text, cx, out);
+    }
+
+    /// The same for a child that the retry of its parent continues.
+    pub(super) fn await_yes_again(&mut self, task: Serial, cx: &Context<'_>, out: &mut Out) {
+        let (name, queue) = (&cx.caller.name, self.queue_of(task));
+        let no = match self.matter(task) {
+            Some(_) => ", after a person's no",
+            None => "",
+        };
+        let text = format!(
+            "`{name}` needs this task of `{queue}` again{no}; may it go on, with its finished steps and its keys?"
+        );
+        self.with_extra(task, |extra| extra.answered = None);
+        let_go(&mut self.tables.answers, &mut self.tables.bytes, task);
+        self.park_for_yes(task, &text, cx, out);
+    }
+
+    fn park_for_yes(&mut self, task: Serial, text: &str, cx: &Context<'_>, out: &mut Out) {
         let at = self.tables.tasks.get(task).map(|row| row.at).filter(|at| *at > cx.now());
         self.shift(task, State::Parked, cx.now(), out);
         self.with_extra(task, |extra| extra.not_before = at);
-        let text = format!(
-            "`{}` pushed this task to `{}`; may it be carried out?",
-            cx.caller.name,
-            self.queue_of(task)
-        );
         let options = Matter::Task.options().map(Into::into).into();
         self.introduce(cx.caller.agent, &cx.caller.name);
         self.number_question(cx, task);
-        self.question(task, &text, options, Some(cx.caller.agent), Some(Matter::Task), out);
+        self.question(task, text, options, Some(cx.caller.agent), Some(Matter::Task), out);
     }
 
     /// Carries out what the answer to such a question decides. Returns the new state of the task.

@@ -98,29 +98,43 @@ impl Queues {
             }
             self.take_back(child, owner);
         }
+        // Under older rules, a new task gets the question that this one has not passed.
+        let is_exchanged = !cx.settings.rules().continues_protected_children();
         match (state, self.tables.owners.get(child).copied()) {
             // It has ended after its parent had given up on it. A replay hands its result up, and repeats no step.
-            (Some(State::Done), _) if is_ordered && !cx.needs_yes && !self.tables.orphans.has(child) => {
+            (Some(State::Done), _)
+                if is_ordered && !(is_exchanged && cx.needs_yes) && !self.tables.orphans.has(child) =>
+            {
                 self.forget_result(child);
-                self.retry_one(cx, child, out).map(|()| true)
+                self.continue_child(cx, child, out)
             }
             (None | Some(State::Done), _) | (_, None) => Ok(false),
             (_, _) if self.tables.orphans.has(child) || self.has_compensated(child) => Ok(false),
-            // A new task gets the question that this one has not passed.
-            (Some(State::Dead | State::Cancelled), _) if cx.needs_yes || self.matter(child).is_some() => {
+            (Some(State::Dead | State::Cancelled), _)
+                if is_exchanged && (cx.needs_yes || self.matter(child).is_some()) =>
+            {
                 Ok(false)
             }
             (Some(State::Dead | State::Cancelled), _) => {
                 // Its parent needs its result.
                 self.with_course(child, |course| course.cancel = None);
                 self.check_lost_keys(child, cx.settings.rules())?;
-                self.retry_one(cx, child, out).map(|()| true)
+                self.continue_child(cx, child, out)
             }
             (Some(_), Some(Owner { parent, step, .. })) => {
                 self.reopen_step(parent, step, child);
                 Ok(true)
             }
         }
+    }
+
+    /// Any agent may retry a parent, so that is no yes. A child that is parked has its earlier question back.
+    fn continue_child(&mut self, cx: &Context<'_>, child: Serial, out: &mut Out) -> Result<bool, Refusal> {
+        self.retry_one(cx, child, out)?;
+        if (cx.needs_yes || self.matter(child).is_some()) && self.state_of(child) != Some(State::Parked) {
+            self.await_yes_again(child, cx, out);
+        }
+        Ok(true)
     }
 
     /// Makes a task a child again that was dismissed at the end of its parent.

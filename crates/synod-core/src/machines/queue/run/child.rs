@@ -74,6 +74,9 @@ impl Queues {
                 if self.is_unfinished(former) {
                     self.dismiss_child(former, "its parent has replaced it", cx.now(), cx.settings, out);
                 }
+                if cx.settings.rules().continues_protected_children() {
+                    self.note_replaced(former);
+                }
                 self.tables.owners.del(former);
                 self.unpin(former);
                 self.reopen_step(parent, step, pushed.task);

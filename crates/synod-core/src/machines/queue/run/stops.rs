@@ -48,9 +48,13 @@ impl Queues {
             && self.tables.extras.get(task).is_some_and(|extra| extra.question.is_some())
     }
 
+    fn is_unapproved(&self, task: Serial) -> bool {
+        self.matter(task) == Some(Matter::Task) && !self.asks_again(task)
+    }
+
     /// The sentence for a dead or cancelled task that a person's retry would approve.
     pub(super) fn why_unapproved(&self, task: Serial, say: &mut impl FnMut(String)) {
-        if self.matter(task) == Some(Matter::Task) && !self.asks_again(task) {
+        if self.is_unapproved(task) {
             let answered = self.tables.extras.get(task).and_then(|extra| extra.answered.as_ref());
             let no = answered.map_or(String::new(), |by| format!("`{}` has said no, so ", by.agent));
             say(format!("{no}it {UNAPPROVED}; a person's retry by its number approves it"));
@@ -67,7 +71,7 @@ impl Queues {
             Some((it, None)) => {
                 say(format!("task {it}, above it, {DROPPED}, so a retry by a filter skips both"))
             }
-            Some((_, Some(filter))) if !(is_dead && self.may_be_refund(task)) => {
+            Some((_, Some(filter))) if !(is_dead && self.may_be_refund(task) || self.is_unapproved(task)) => {
                 say(format!("a cancel by `{filter}` {STOPPED}"));
             }
             _ => {}
