@@ -16,6 +16,8 @@ pub const DROPPED: &str = "was cancelled on its own, or its run no longer needed
 pub const STOPPED: &str = "has stopped it; of the retries by a filter, only one by the same takes that back";
 /// Words of `why` about an ended task that needs a person's yes.
 pub const UNAPPROVED: &str = "was not approved";
+/// Words of `why` about a dead task that may undo the work of its saga.
+pub const REFUND: &str = "may be a refund";
 /// Words of `why` about a cancelled task that has not ended yet.
 pub const CANCELLING: &str = "it was cancelled, and";
 /// Words of `why` about a task that compensates when it is retried.

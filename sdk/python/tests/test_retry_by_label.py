@@ -226,3 +226,59 @@ def test_it_names_the_tasks_that_still_compensate(client: Client) -> None:
         happens(client, "suspended", top)
     cancel(client)
     assert f"task {top}: it is still being cancelled" in retry(client, "--state", "cancelled").stderr
+
+
+def family(task: Task[Any]) -> Any:
+    """Spawn a line of so many descendants, and then a task in `pay`."""
+    return task.gather([task.spawn("work", task.body - 1) if task.body else task.spawn("pay")])
+
+
+@pytest.mark.parametrize("depth", [0, 2])
+@pytest.mark.parametrize("scope", [["--label", "order=1"], ["--queue", "pay"], ["--queue", "work"]], ids=" ".join)
+@pytest.mark.parametrize("state", ["dead", "cancelled"])
+@pytest.mark.parametrize("then", ["nothing", "withdrawn", "pay withdrawn", "pushed again", "done again"])
+def test_a_run_is_revived_or_skipped_as_a_whole(
+    client: Client, then: str, state: str, scope: list[str], depth: int
+) -> None:
+    top = client.queue.push("work", depth, labels=["order=1"], unique="grant").task
+    with working(client, family):
+        pay = next(
+            it.data["task"] for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == "pay"
+        )
+        for parent in client.queue.list(queue="work").tasks:
+            happens(client, "suspended", parent.task)
+        if state == "dead":
+            client.queue.cancel([pay]) if then == "pay withdrawn" else kill(client, "pay")
+            assert ended(client, top).state == "dead"
+    if state == "cancelled":
+        client.queue.cancel([pay]) if then == "pay withdrawn" else None
+        run(client, "queue", "cancel", "--label", "order=1").check_returncode()
+    if then == "withdrawn":
+        client.queue.cancel([top])
+    if then.endswith("again"):
+        client.queue.push("work", 0, labels=["order=1"], unique="grant", delay_ms=600_000 * (then == "pushed again"))
+    if then == "done again":
+        [held] = client.queue.claim("work").tasks
+        client.queue.finish(held.task, held.fence)
+
+    said = run(client, "queue", "retry", *scope, "--state", state)
+    revived = list(client.queue.claim("work").tasks) + list(client.queue.claim("pay").tasks)
+    is_wanted = then == "nothing" and (state == "dead" or scope[0] == "--label")
+    assert (bool(revived), said.returncode == 0) == (is_wanted, is_wanted), said
+
+
+def test_it_retries_the_refund_of_a_run_that_was_pushed_again(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        try:
+            task.with_options(retries=0).step("deliver", fail)
+        except OSError:
+            push(task, "refunds")
+            raise
+
+    top = client.queue.push("work", labels=["order=1"], unique="order").task
+    with working(client, order, **SAGA):
+        assert ended(client, top).state == "dead"
+    kill(client, "refunds")
+    client.queue.push("work", labels=["order=1"], unique="order")
+    assert "with the same unique key" in retry(client).stderr
+    assert states(client, "refunds") == ["ready"]

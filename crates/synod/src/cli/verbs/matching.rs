@@ -1,5 +1,6 @@
 //! `queue retry` and `queue cancel` for all tasks that match, a page at a time.
 
+mod doubles;
 mod skips;
 
 use super::words;
@@ -10,8 +11,9 @@ use crate::cli::common::place::Place;
 use crate::cli::grammar;
 use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
+use doubles::take_out_doubles;
 use serde_json::{Value, json};
-use skips::{being_cancelled, take_out_doubles, take_out_repeats};
+use skips::{being_cancelled, take_out_repeats};
 use std::collections::{BTreeMap, BTreeSet};
 use synod_client::steps::{OWES_COMPENSATION, OWN_ERROR, REPLACED};
 
@@ -26,7 +28,7 @@ const FILTERS: [(&str, &str, &str); 5] = [
 const LIFE: [&str; 9] =
     ["parked", "waiting", "ready", "leased", "parked", "waiting", "ready", "dead", "cancelled"];
 const UNFINISHED: usize = 7;
-const BY_NAME: &str = "retry it by its number, or with `--queue` and `--force`";
+const BY_NAME: &str = "retry it with `--force`, by its number or with `--queue`";
 const BATCH: usize = 100;
 /// How often a cancel by label looks for tasks that were pushed while it ran.
 const ROUNDS_MAX: usize = 20;
@@ -58,11 +60,21 @@ pub fn is_meant(matches: &ArgMatches) -> bool {
     matches.contains_id("matching")
 }
 
-/// A task that matches.
+/// What a list or `show` says about a task.
+#[derive(Clone, Default)]
 struct Found {
-    has_parent: bool,
-    /// Its queue and its unique key.
-    unique: Option<String>,
+    parent: Option<u64>,
+    /// Its queue and its unique key, if it is dead or cancelled.
+    unique: Option<(String, String)>,
+}
+
+impl Found {
+    fn of(task: &Value) -> Found {
+        let text = |name: &str| task[name].as_str().map(str::to_owned);
+        let has_failed = task["state"] == "dead" || task["state"] == "cancelled";
+        let unique = text("queue").zip(text("unique")).filter(|_| has_failed);
+        Found { parent: task["parent"].as_u64(), unique }
+    }
 }
 
 /// The tasks that match and have one of these further filters.
@@ -78,10 +90,7 @@ async fn find(
         (filter["since"], filter["until"]) = (json!(time("since")?), json!(time("until")?));
         let mut pages = Pages::new(space, "queue", "list", "tasks", filter);
         while let Some(page) = pages.next().await? {
-            found.extend(page.iter().filter_map(|it| {
-                let unique = it["unique"].is_string().then(|| json!([it["queue"], it["unique"]]).to_string());
-                Some((it["task"].as_u64()?, Found { has_parent: it["parent"].is_u64(), unique }))
-            }));
+            found.extend(page.iter().filter_map(|it| Some((it["task"].as_u64()?, Found::of(it)))));
         }
     }
     Ok(found)
@@ -209,8 +218,11 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         // A new task without a parent does not come from the cancelled runs.
         let found;
         (found, left) = select().await?;
-        tasks =
-            found.into_iter().filter(|it| it.1.has_parent && !tried.contains(&it.0)).map(|it| it.0).collect();
+        tasks = found
+            .into_iter()
+            .filter(|it| it.1.parent.is_some() && !tried.contains(&it.0))
+            .map(|it| it.0)
+            .collect();
         if round == ROUNDS_MAX {
             refused.extend(
                 tasks

@@ -29,7 +29,7 @@ pub(super) struct Failure {
     pub number: u32,
     order: Option<u32>,
     pub causes: Vec<u32>,
-    is_followed: bool,
+    pub is_followed: bool,
     needs_operator: bool,
     /// Whether what follows it is taken for a compensation, also without `strict`.
     is_of_saga: bool,

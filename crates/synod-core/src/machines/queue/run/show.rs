@@ -301,7 +301,7 @@ impl Queues {
             self.why_withdrawn(task, view.settings.rules(), say);
             self.why_unapproved(task, say);
             if self.undoing_since(task).is_none() {
-                self.why_stopped(task, say);
+                self.why_stopped(task, view.settings.rules(), say);
             }
         }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));

@@ -12,7 +12,8 @@ use super::super::*;
 use super::refunds::GENERATIONS_MAX;
 use crate::machines::Matter;
 use crate::rules::Rules;
-use synod_values::steps::{DROPPED, STOPPED, UNAPPROVED};
+use std::iter::once;
+use synod_values::steps::{DROPPED, REFUND, STOPPED, UNAPPROVED};
 
 impl Queues {
     /// At a cancel, also of a task that has ended already.
@@ -61,20 +62,31 @@ impl Queues {
         }
     }
 
-    /// The sentence for a dead or cancelled task. A cancelled one shares the fate of those that have led to it.
-    pub(super) fn why_stopped(&self, task: Serial, say: &mut impl FnMut(String)) {
+    /// The sentence for a dead or cancelled task, which shares the fate of the children that its retry would continue.
+    ///
+    /// A cancelled one also shares that of all tasks that have led to it. A dead one may be a refund, so only that of parents which are no sagas.
+    pub(super) fn why_stopped(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
         let is_dead = self.state_of(task) == Some(State::Dead);
-        let line = self.with_ancestors(task).take(if is_dead { 1 } else { GENERATIONS_MAX });
-        let stops: Vec<_> = line.filter_map(|it| Some((it, self.stop_of(it)?))).collect();
+        let mut line = self.withdrawn_below(task, rules);
+        match is_dead {
+            true => line.extend(once(task).chain(self.owners_of(task).take_while(|it| !self.is_saga(*it)))),
+            false => line.extend(self.with_ancestors(task).take(GENERATIONS_MAX)),
+        }
+        let stops: Vec<_> = line.into_iter().filter_map(|it| Some((it, self.stop_of(it)?))).collect();
+        let is_refund = is_dead && self.may_be_refund(task);
         match stops.iter().find(|it| it.1.is_none()).or(stops.first()) {
             Some((it, None)) if *it == task => say(format!("it {DROPPED}, so a retry by a filter skips it")),
             Some((it, None)) => {
-                say(format!("task {it}, above it, {DROPPED}, so a retry by a filter skips both"))
+                let side = if *it < task { "above" } else { "below" };
+                say(format!("task {it}, {side} it, {DROPPED}, so a retry by a filter skips both"))
             }
-            Some((_, Some(filter))) if !(is_dead && self.may_be_refund(task) || self.is_unapproved(task)) => {
+            Some((_, Some(filter))) if !(is_refund || self.is_unapproved(task)) => {
                 say(format!("a cancel by `{filter}` {STOPPED}"));
             }
             _ => {}
+        }
+        if is_refund {
+            say(format!("a saga has pushed it, and it {REFUND}"));
         }
     }
 }

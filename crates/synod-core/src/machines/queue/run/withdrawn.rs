@@ -6,6 +6,9 @@ use super::super::*;
 use super::reopen::{Failure, with_causes};
 use crate::rules::Rules;
 
+/// How many descendants one `why` looks at.
+const LOOKS_MAX: usize = 10_000;
+
 impl Queues {
     /// Before a cancel that names this task. A parent that cancels its own children wants them back in a retry.
     pub(in super::super) fn note_withdrawn(&mut self, cx: &Context<'_>, task: Serial) {
@@ -54,6 +57,32 @@ impl Queues {
         }
         let is_cause = |it: &Failure| it.is_in(&escaped) && it.causes.is_empty();
         others.any(is_cause) || !failures.iter().any(is_cause)
+    }
+
+    /// Those that a plain retry of an ended task would continue, also below the other children that it continues.
+    pub(super) fn withdrawn_below(&self, task: Serial, rules: Rules) -> Vec<Serial> {
+        let (mut left, mut found) = (vec![task], Vec::new());
+        for _ in 0..LOOKS_MAX {
+            let Some(task) = left.pop() else { break };
+            if self.tables.spawned.first_under(task).is_none() {
+                continue;
+            }
+            let (course, opened) = (self.course(task), self.opened(task));
+            let failures = opened.failures(task, "", course.is_strict, rules);
+            let escaped = with_causes(&failures, course.escaped.iter().copied());
+            let spares = opened.has_other_reason(task, &course, &failures);
+            for failure in failures.iter().filter(|it| !it.is_followed || it.is_in(&escaped)) {
+                let child = opened.tables.steps.get(&(task, failure.number)).and_then(StepRow::child);
+                match opened.withdrawn_child(task, failure) {
+                    Some(_) if spares => {}
+                    withdrawn => {
+                        found.extend(withdrawn);
+                        left.extend(child);
+                    }
+                }
+            }
+        }
+        found
     }
 
     /// The sentence for an ended task whose retry would not spare them.

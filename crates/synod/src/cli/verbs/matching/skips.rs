@@ -1,29 +1,7 @@
-//! The tasks that a retry by a filter leaves out, because it would revive work that was withdrawn, refused, undone or done.
+//! The tasks that a retry by a filter leaves out, because it would revive work that was withdrawn, refused or undone.
 
 use super::*;
 use synod_client::steps::{CANCELLING, DELETED, DROPPED, GIVEN_UP, LEFT_BEHIND, PASSED, STOPPED, UNAPPROVED};
-
-/// Takes out the tasks that were pushed again with their unique key. The node refuses them while the new one runs.
-pub async fn take_out_doubles(
-    space: &synod_client::Space,
-    matches: &ArgMatches,
-    found: &mut BTreeMap<u64, Found>,
-    refused: &mut Vec<String>,
-) -> Result<(), Failure> {
-    let has_keys = found.values().any(|it| it.unique.is_some());
-    let states = ["done", "dead", "cancelled"].into_iter().filter(|_| has_keys);
-    let ended = find(space, matches, states.map(|state| json!({"state": state}))).await?;
-    let newest: BTreeMap<_, _> =
-        ended.into_iter().filter_map(|(task, it)| Some((it.unique?, task))).collect();
-    found.retain(|task, it| {
-        let later = it.unique.as_ref().and_then(|key| newest.get(key)).filter(|later| *later > task);
-        refused.extend(later.map(|later| {
-            format!("task {task}: task {later} was pushed later with the same unique key; to do that work twice, {BY_NAME}")
-        }));
-        later.is_none()
-    });
-    Ok(())
-}
 
 /// Takes out the tasks whose parents may have undone their work or done it in another way, and returns those that another cancel or a no has ended.
 pub async fn take_out_repeats(
