@@ -35,6 +35,7 @@ mod race;
 mod race_judge;
 mod redis;
 mod registers;
+mod renewals;
 mod site;
 mod slow;
 mod spaces;

@@ -1,6 +1,6 @@
 //! Clusters whose order NATS decides. Their fault run is in `cluster_faults`.
 
-use crate::cluster::{holds, misses_too_much};
+use crate::cluster::holds;
 use crate::common::child::{Running, Tested};
 use crate::common::client::Client;
 use crate::common::process::{Process, output, synod, verify_clean};
@@ -8,6 +8,7 @@ use crate::common::until;
 use crate::hosts::isolated;
 use crate::jetstream::{STREAM, Servers};
 use crate::members::{Cluster, free_address, told};
+use crate::renewals::misses_too_much;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::fs;
