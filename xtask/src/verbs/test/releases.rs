@@ -102,15 +102,10 @@ pub fn interface() -> Outcome {
     Err(format!("the Rust interface does not pass the comparison with {version}; see the report above"))
 }
 
-/// The additions that no program of the SDK can notice, by lint and by file or item.
-const UNNOTICED: [(&str, &str); 5] = [
+/// The additions that no program of the SDK can notice, by lint and by file.
+const UNNOTICED: [(&str, &str); 1] = [
     // Programs fill these structs with `..Default::default()`.
     ("constructible_struct_adds_field:", "synod-client/src/verbs/full/"),
-    // Types of the node's log and refusals. No release of the SDK exports them.
-    ("constructible_struct_adds_field:", " Envelope.tracestate "),
-    ("constructible_struct_adds_field:", " Envelope.baggage "),
-    ("constructible_struct_adds_field:", " Envelope.parent "),
-    ("enum_variant_added:", " Reason:Cancelling "),
 ];
 
 /// Whether the report has findings, and only such additions.
