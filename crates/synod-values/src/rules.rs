@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 31;
+pub const NEWEST: u16 = 32;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -371,5 +371,12 @@ impl Rules {
     /// A conflict among the commands of a schedule is an unmet condition only if it is about a revision.
     pub fn tells_conflicts_from_conditions(self) -> bool {
         self.0 >= 31
+    }
+
+    /// Every task remembers who has cancelled it, and whether that was only its parent.
+    /// A purge, a person's no and the cancel of a cancelled child withdraw it, and a cancel outlasts an earlier retry above it.
+    /// The cancel of an ended task reaches the descendants that were retried without it.
+    pub fn remembers_all_cancels(self) -> bool {
+        self.0 >= 32
     }
 }

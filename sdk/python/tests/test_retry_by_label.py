@@ -282,3 +282,63 @@ def test_it_retries_the_refund_of_a_run_that_was_pushed_again(client: Client) ->
     client.queue.push("work", labels=["order=1"], unique="order")
     assert "with the same unique key" in retry(client).stderr
     assert states(client, "refunds") == ["ready"]
+
+
+@pytest.mark.parametrize("how", ["purge", "no", "cancel after the death", "cancel after the retry"])
+@pytest.mark.parametrize("scope", ["number", "--queue"])
+def test_a_batch_goes_on_without_a_withdrawn_child(client: Client, how: str, scope: str) -> None:
+    def both(task: Task[Any]) -> Any:
+        pay = task.spawn("pay")
+        task.gather([task.spawn("ship")])
+        return isinstance(task.gather([pay], return_exceptions=True)[0], Exception)
+
+    if how == "no":
+        client.fleet.protect("queue.push", "pay")
+    top = client.queue.push("work").task
+    with working(client, both):
+        happens(client, "suspended", top)
+        pay = client.queue.list(queue="pay").tasks[0].task
+        if how == "purge":
+            client.queue.purge("pay")
+        if how == "no":
+            client.queue.answer(pay, "no")
+        kill(client, "ship")
+        assert ended(client, top).state == "dead"
+    if how == "cancel after the death":
+        client.queue.cancel([pay])
+    run(client, "queue", "retry", *([top] if scope == "number" else [scope, "work"])).check_returncode()
+    if how == "cancel after the retry":
+        client.queue.cancel([pay])
+    with working(client, both), working(client, lambda _: None, "ship"), working(client, lambda _: None, "pay"):
+        assert ended(client, top).result is True
+    assert states(client, "pay") + states(client, "ship") == ["cancelled", "done"]
+
+
+@pytest.mark.parametrize("depth", [0, 2])
+def test_the_cancel_of_a_dead_run_reaches_a_child_that_was_retried_alone(client: Client, depth: int) -> None:
+    top = client.queue.push("work", depth).task
+    with working(client, family):
+        next(it for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == "pay")
+        kill(client, "pay")
+        assert ended(client, top).state == "dead"
+    run(client, "queue", "retry", "--queue", "pay").check_returncode()
+    client.queue.cancel([top])
+    assert states(client, "pay") == ["cancelled"]
+
+
+def test_the_cancel_of_a_dead_saga_leaves_its_retried_refund(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        try:
+            task.with_options(retries=0).step("deliver", fail)
+        except OSError:
+            task.gather([task.spawn("refunds")])
+            raise
+
+    top = client.queue.push("work").task
+    with working(client, order, **SAGA):
+        happens(client, "suspended", top)
+        kill(client, "refunds")
+        assert ended(client, top).state == "dead"
+    refunds = client.queue.retry([client.queue.list(queue="refunds").tasks[0].task]).tasks
+    assert client.queue.cancel([top]).left == refunds
+    assert states(client, "refunds") == ["ready"]

@@ -210,7 +210,7 @@ export interface CancelReply extends Reply {
   tasks: number[];
   /** Tasks that had ended already. */
   ended: number[];
-  /** Unfinished tasks that the cancelled tasks pushed rather than spawned, and that therefore continue; at most 100. */
+  /** Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100. */
   left: number[];
   /** Cancelled tasks that continue during their grace period, to compensate. */
   compensating: number[];

@@ -69,12 +69,14 @@ impl Queues {
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
         let mut reply =
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
+        let mut spared = Vec::new();
         for &task in &cancel.tasks {
-            self.note_withdrawn(cx, task);
-            self.note_canceller(task, cancel.selected_by, cx.settings.rules());
+            self.note_named(cx, task, cancel.selected_by);
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
-                if row.state == State::Dead && !cancel.force && cancel.replaced_by.is_none() {
+                let is_dead = row.state == State::Dead;
+                spared.extend(self.cancel_revived(cx, task, cancel, out));
+                if is_dead && !cancel.force && cancel.replaced_by.is_none() {
                     self.cancel_dead(cx, task, cancel);
                 }
                 reply.ended.push(task);
@@ -98,7 +100,7 @@ impl Queues {
             }
         }
         if !cx.is_outsider {
-            reply.left = self.left_by(cx, &reply.tasks);
+            reply.left = self.left_by(cx, &reply.tasks, spared);
         }
         out.reply(&reply)
     }
@@ -460,7 +462,7 @@ impl Queues {
             if self.tables.tasks.get(task).is_none_or(|row| row.state.ended()) {
                 continue;
             }
-            self.note_canceller(task, None, cx.settings.rules());
+            self.note_unwanted(task, cx.settings.rules());
             if is_gentle {
                 self.cancel_tree(task, Some("purged"), cx.now(), cx.settings, out);
             } else {

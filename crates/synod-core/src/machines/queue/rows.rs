@@ -193,12 +193,16 @@ record! {
         tracestate: Option<Box<str>>,
         /// The `baggage` of its trace.
         baggage: Option<Box<str>>,
-        /// Whether no retry by a filter should take back its cancel. See `run/stops.rs` for the tasks that record it.
+        /// Whether no retry by a filter should take back its cancel; see `run/stops.rs`.
         is_dropped: bool,
-        /// The filter of the cancel that has stopped it, in the same tasks.
+        /// The filter of the cancel that has stopped it.
         stopped_by: Option<Box<str>>,
         /// Whether it has ended while it was held after a restore.
         was_held: bool,
+        /// Whether only its parent has dropped it, which wants it back in a retry.
+        is_dismissed: bool,
+        /// Whether it was withdrawn while a retry above it had yet to reach it.
+        outlasts_retry: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

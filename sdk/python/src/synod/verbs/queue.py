@@ -304,7 +304,7 @@ class CancelReply(Reply):
     """Tasks that had ended already."""
 
     left: Sequence[int] = ()
-    """Unfinished tasks that the cancelled tasks pushed rather than spawned, and that therefore continue; at most 100."""
+    """Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100."""
 
     compensating: Sequence[int] = ()
     """Cancelled tasks that continue during their grace period, to compensate."""

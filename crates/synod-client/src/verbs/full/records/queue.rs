@@ -58,7 +58,7 @@ record! { "The reply to `queue.cancel`."
 CancelReply {
     tasks: Vec<u64> = "Tasks that were cancelled.",
     ended: Vec<u64> = "Tasks that had ended already.",
-    left: Vec<u64> = "Unfinished tasks that the cancelled tasks pushed rather than spawned, and that therefore continue; at most 100.",
+    left: Vec<u64> = "Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100.",
     compensating: Vec<u64> = "Cancelled tasks that continue during their grace period, to compensate.",
 } }
 

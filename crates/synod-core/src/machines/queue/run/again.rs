@@ -90,6 +90,9 @@ impl Queues {
         out: &mut Out,
     ) -> Result<bool, Refusal> {
         self.unseal(child);
+        if self.stays_withdrawn(child, cx.now(), out) {
+            return Ok(true);
+        }
         let state = self.tables.tasks.get(child).filter(|row| row.queue == queue).map(|row| row.state);
         let is_ordered = cx.settings.rules().orders_compensations();
         if is_ordered && state.is_some() {

@@ -9,6 +9,7 @@
 //! A task that dies or runs out of time keeps its cancel, and a retry continues the compensation.
 
 use super::super::*;
+use super::stops::Canceller;
 use crate::rules::Rules;
 
 /// The name of the step that tells the program of the cancel.
@@ -376,7 +377,7 @@ impl Queues {
             return self.with_course(task, |course| course.cancel = kept);
         }
         self.tables.deadlines.del(task);
-        self.note_canceller(task, None, settings.rules());
+        self.note_canceller(task, Canceller::Other, settings.rules());
         let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
         if !self.cancel_tree(task, Some(reason), now, settings, out) && !is_leased {
             self.note_cancel(task, reason, now, out);

@@ -2,6 +2,7 @@
 
 use super::super::*;
 use super::rows::Details;
+use super::stops::Canceller;
 use crate::entry::Payload;
 use crate::machines::Usage;
 use crate::refusal;
@@ -152,7 +153,7 @@ impl Queues {
     ) {
         let parent = self.tables.owners.get(child).and_then(|owner| self.state_of(owner.parent));
         if !matches!(parent, Some(State::Dead | State::Cancelled)) {
-            self.note_canceller(child, None, settings.rules());
+            self.note_canceller(child, Canceller::Parent, settings.rules());
         }
         if self.cancel_gently(child, Some(reason), now, settings, out) {
             self.leave_parent(child, State::Cancelled, now, out);
@@ -160,7 +161,7 @@ impl Queues {
         }
     }
 
-    fn leave_parent(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
+    pub(super) fn leave_parent(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
         let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return };
         if self.tables.children.del((parent, task)) && self.tables.runs.has(parent) {
             self.with_run(parent, |run| run.children -= 1);
@@ -208,14 +209,24 @@ impl Queues {
         }
     }
 
-    /// Unfinished tasks that these have pushed without a step, as far as the caller may see them.
-    pub(in super::super) fn left_by(&self, cx: &Context<'_>, tasks: &[Serial]) -> Vec<Serial> {
+    /// Unfinished tasks that these have pushed without a step, and the spared children, as far as the caller may see them.
+    pub(in super::super) fn left_by(
+        &self,
+        cx: &Context<'_>,
+        tasks: &[Serial],
+        spared: Vec<Serial>,
+    ) -> Vec<Serial> {
         let pushed = tasks.iter().flat_map(|task| self.tables.offspring.under(*task).rev().take(LEFT_LOOKS));
         let goes_on = |task: &Serial| self.is_unfinished(*task) && !self.tables.owners.has(*task);
         let pushed = pushed.take(10 * LEFT_LOOKS).map(|(_, task)| task).filter(goes_on);
-        let mut left: Vec<Serial> =
-            pushed.filter(|task| cx.reaches("queue", self.queue_of(*task))).take(LEFT_MAX).collect();
+        let spared = spared.into_iter().filter(|task| self.is_unfinished(*task));
+        let mut left: Vec<Serial> = pushed
+            .chain(spared)
+            .filter(|task| cx.reaches("queue", self.queue_of(*task)))
+            .take(LEFT_MAX)
+            .collect();
         left.sort_unstable();
+        left.dedup();
         left
     }
 }

@@ -132,7 +132,7 @@ impl Queues {
     }
 
     /// The children of the steps that are reopened, and of those with these numbers.
-    fn revived_children(&self, task: Serial, numbers: &[u32]) -> Vec<Serial> {
+    pub(super) fn revived_children(&self, task: Serial, numbers: &[u32]) -> Vec<Serial> {
         let revived =
             |(number, row): &(u32, &StepRow)| row.is_again() || numbers.binary_search(number).is_ok();
         self.steps_after(task, 0).filter(revived).filter_map(|(_, row)| row.child()).collect()

@@ -1,31 +1,47 @@
-//! Remembers who has cancelled a task with labels, so that a retry by a filter takes back only the cancel by that filter.
+//! Remembers who has cancelled a task, so that a retry by a filter takes back only the cancel by that filter.
 //!
 //! ```text
-//!   a cancel by a filter ──▶ stopped ── a cancel by another filter ───────────┐
-//!   a cancel by its number · a purge · its deadline · its parent goes on ─────┴──▶ dropped
+//!   a cancel by a filter ──▶ stopped ── a cancel by another filter ─────────────┐
+//!   a cancel by its number · a purge · a no · its deadline · its parent ────────┴──▶ dropped
 //! ```
 //!
-//! A task that waits for a person's yes remembers it without labels too, because a retry by a filter must not be that yes.
+//! A retry continues children, so their stops count for their parent too, unless it has dropped them itself.
 //! The node only tells this in `why`. The command line selects the tasks, and skips the others.
 
 use super::super::*;
 use super::refunds::GENERATIONS_MAX;
 use crate::machines::Matter;
 use crate::rules::Rules;
+use std::collections::BTreeSet;
 use std::iter::once;
 use synod_values::steps::{DROPPED, REFUND, STOPPED, UNAPPROVED};
 
+/// How many filters `why` names.
+const FILTERS_MAX: usize = 3;
+
+/// Who has cancelled a task.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Canceller<'f> {
+    Filter(&'f str),
+    Parent,
+    Other,
+}
+
 impl Queues {
     /// At a cancel, also of a task that has ended already.
-    pub(in super::super) fn note_canceller(&mut self, task: Serial, filter: Option<&str>, rules: Rules) {
+    pub(super) fn note_canceller(&mut self, task: Serial, by: Canceller<'_>, rules: Rules) {
         let is_open = self.state_of(task).is_some_and(|state| state != State::Done);
         let needs_yes = || self.matter(task) == Some(Matter::Task) || self.is_or_was_held(task);
-        if rules.tells_cancels_apart() && is_open && (self.has_labels(task) || needs_yes()) {
-            self.with_extra(task, |extra| match filter {
-                Some(filter) if extra.stopped_by.as_deref().is_none_or(|it| it == filter) => {
+        let remembers = rules.remembers_all_cancels() || self.has_labels(task) || needs_yes();
+        if rules.tells_cancels_apart() && is_open && remembers {
+            self.with_extra(task, |extra| match by {
+                Canceller::Filter(filter) if extra.stopped_by.as_deref().is_none_or(|it| it == filter) => {
                     extra.stopped_by = Some(filter.into());
                 }
-                _ => extra.is_dropped = true,
+                _ => {
+                    let is_only = by == Canceller::Parent && (extra.is_dismissed || !extra.is_dropped);
+                    (extra.is_dropped, extra.is_dismissed) = (true, is_only && rules.remembers_all_cancels());
+                }
             });
         }
     }
@@ -33,7 +49,10 @@ impl Queues {
     /// At a retry. One that only continues a compensation does not take the cancel back.
     pub(in super::super) fn forget_stop(&mut self, task: Serial) {
         if self.stop_of(task).is_some() && !self.is_cancelling(task) {
-            self.with_extra(task, |extra| (extra.is_dropped, extra.stopped_by) = (false, None));
+            self.with_extra(task, |extra| {
+                (extra.is_dropped, extra.stopped_by) = (false, None);
+                (extra.is_dismissed, extra.outlasts_retry) = (false, false);
+            });
         }
     }
 
@@ -41,6 +60,12 @@ impl Queues {
     fn stop_of(&self, task: Serial) -> Option<Option<&str>> {
         let extra = self.tables.extras.get(task)?;
         if extra.is_dropped { Some(None) } else { extra.stopped_by.as_deref().map(Some) }
+    }
+
+    /// The same, as far as it counts for the tasks above.
+    fn stop_of_child(&self, child: Serial) -> Option<Option<&str>> {
+        let extra = self.tables.extras.get(child)?;
+        if extra.is_dismissed { extra.stopped_by.as_deref().map(Some) } else { self.stop_of(child) }
     }
 
     /// Whether a filter has stopped the task before its question was answered, so that a retry asks again.
@@ -67,23 +92,27 @@ impl Queues {
     /// A cancelled one also shares that of all tasks that have led to it. A dead one may be a refund, so only that of parents which are no sagas.
     pub(super) fn why_stopped(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
         let is_dead = self.state_of(task) == Some(State::Dead);
-        let mut line = self.withdrawn_below(task, rules);
-        match is_dead {
-            true => line.extend(once(task).chain(self.owners_of(task).take_while(|it| !self.is_saga(*it)))),
-            false => line.extend(self.with_ancestors(task).take(GENERATIONS_MAX)),
-        }
-        let stops: Vec<_> = line.into_iter().filter_map(|it| Some((it, self.stop_of(it)?))).collect();
+        let line: Vec<_> = match is_dead {
+            true => once(task).chain(self.owners_of(task).take_while(|it| !self.is_saga(*it))).collect(),
+            false => self.with_ancestors(task).take(GENERATIONS_MAX).collect(),
+        };
+        let above = line.into_iter().filter_map(|it| Some((it, self.stop_of(it)?)));
+        let below = self.continued_below(task, rules).into_iter();
+        let stops: Vec<_> = above.chain(below.filter_map(|it| Some((it, self.stop_of_child(it)?)))).collect();
         let is_refund = is_dead && self.may_be_refund(task);
-        match stops.iter().find(|it| it.1.is_none()).or(stops.first()) {
-            Some((it, None)) if *it == task => say(format!("it {DROPPED}, so a retry by a filter skips it")),
-            Some((it, None)) => {
-                let side = if *it < task { "above" } else { "below" };
-                say(format!("task {it}, {side} it, {DROPPED}, so a retry by a filter skips both"))
+        match stops.iter().find(|it| it.1.is_none()).map(|it| it.0) {
+            Some(it) if it == task => say(format!("it {DROPPED}, so a retry by a filter skips it")),
+            Some(it) if it < task => {
+                say(format!("task {it}, above it, {DROPPED}, so a retry by a filter skips both"));
             }
-            Some((_, Some(filter))) if !(is_refund || self.is_unapproved(task)) => {
-                say(format!("a cancel by `{filter}` {STOPPED}"));
+            Some(it) => say(format!(
+                "task {it}, below it, {DROPPED}, so a retry by a filter skips both; a retry of task {task} by its number continues both"
+            )),
+            None if is_refund || self.is_unapproved(task) => {}
+            None => {
+                let filters: BTreeSet<_> = stops.iter().filter_map(|it| it.1).collect();
+                filters.iter().take(FILTERS_MAX).for_each(|it| say(format!("a cancel by `{it}` {STOPPED}")));
             }
-            _ => {}
         }
         if is_refund {
             say(format!("a saga has pushed it, and it {REFUND}"));

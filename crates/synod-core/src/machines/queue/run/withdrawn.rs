@@ -1,27 +1,113 @@
 //! Children that were cancelled by themselves, such as one order of a batch whose customer has withdrawn it.
 //!
 //! A retry of the parent continues such children only if nothing else has ended the parent.
+//! A cancel that comes after that retry wins, although the parent continues its children only when a worker replays it.
 
 use super::super::*;
 use super::reopen::{Failure, with_causes};
+use super::stops::Canceller;
 use crate::rules::Rules;
 
-/// How many descendants one `why` looks at.
+/// How many descendants one `why` or cancel looks at.
 const LOOKS_MAX: usize = 10_000;
 
 impl Queues {
     /// Before a cancel that names this task. A parent that cancels its own children wants them back in a retry.
-    pub(in super::super) fn note_withdrawn(&mut self, cx: &Context<'_>, task: Serial) {
-        let owner = self.tables.owners.get(task).filter(|_| cx.settings.rules().asks_before_retries());
-        let Some(&Owner { parent, step, .. }) = owner else { return };
-        let is_own = self.tables.leases.get(parent).is_some_and(|lease| lease.agent == cx.caller.agent);
-        if is_own || matches!(self.state_of(task), Some(State::Done | State::Cancelled)) {
+    pub(in super::super) fn note_named(&mut self, cx: &Context<'_>, task: Serial, filter: Option<&str>) {
+        let (rules, parent) = (cx.settings.rules(), self.owners_of(task).next());
+        let holder = parent.and_then(|parent| self.tables.leases.get(parent)).map(|lease| lease.agent);
+        let is_own = holder == Some(cx.caller.agent);
+        let by = if is_own { Canceller::Parent } else { Canceller::Other };
+        self.note_canceller(task, filter.map_or(by, Canceller::Filter), rules);
+        let Some(parent) = parent.filter(|_| !is_own && self.state_of(task) != Some(State::Done)) else {
             return;
+        };
+        // A label that the parent has too does not single the child out.
+        let is_shared = filter.is_some_and(|it| self.labelled(it, parent..=parent).next().is_some());
+        let is_singled_out = rules.remembers_all_cancels() && !is_shared;
+        if rules.asks_before_retries() && (is_singled_out || self.state_of(task) != Some(State::Cancelled)) {
+            self.note_withdrawn(task);
         }
+        if is_singled_out && self.awaits_continuation(task) {
+            self.with_extra(task, |extra| extra.outlasts_retry = true);
+        }
+    }
+
+    /// Before a purge or a person's no cancels this task.
+    pub(in super::super) fn note_unwanted(&mut self, task: Serial, rules: Rules) {
+        self.note_canceller(task, Canceller::Other, rules);
+        if rules.remembers_all_cancels() {
+            self.note_withdrawn(task);
+        }
+    }
+
+    fn note_withdrawn(&mut self, task: Serial) {
+        let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return };
         self.unseal(parent);
         if self.tables.steps.get(&(parent, step)).is_some_and(|row| row.child() == Some(task)) {
             self.set_withdrawn(parent, step, true);
         }
+    }
+
+    /// At the cancel of a dead or cancelled task: cancels the descendants that were retried without it.
+    ///
+    /// Returns those of sagas instead, because they may be refunds.
+    pub(in super::super) fn cancel_revived(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        cancel: &Cancel<'_>,
+        out: &mut Out,
+    ) -> Vec<Serial> {
+        // A filter names them itself.
+        if !cx.settings.rules().remembers_all_cancels() || cancel.selected_by.is_some() || cx.is_outsider {
+            return Vec::new();
+        }
+        let is_above = |it: &Serial| self.is_parent(*it) && self.has_failed(*it);
+        let (mut left, mut revived) = (Vec::from_iter(Some(task).filter(is_above)), Vec::new());
+        for _ in 0..LOOKS_MAX {
+            let Some(parent) = left.pop() else { break };
+            revived.extend(self.tables.children.under(parent).map(|(_, child)| child));
+            left.extend(self.tables.spawned.under(parent).map(|(_, child, _)| child).filter(is_above));
+        }
+        revived.retain(|child| self.doomed_by(*child).is_none() && !self.is_cancelling(*child));
+        let is_of_saga =
+            |child: &Serial| self.owners_of(*child).take_while(|it| *it >= task).any(|it| self.is_saga(it));
+        let (spared, revived): (Vec<_>, Vec<_>) = revived.into_iter().partition(is_of_saga);
+        let reason = format!("task {task}, above it, was cancelled");
+        for child in revived {
+            self.cancel_tree(child, Some(&reason), cx.now(), cx.settings, out);
+        }
+        spared
+    }
+
+    fn has_failed(&self, task: Serial) -> bool {
+        matches!(self.state_of(task), Some(State::Dead | State::Cancelled))
+    }
+
+    fn is_parent(&self, task: Serial) -> bool {
+        self.tables.spawned.first_under(task).is_some()
+    }
+
+    /// Whether a retry has reopened the step of this ended task, or of an ended task above it.
+    fn awaits_continuation(&self, task: Serial) -> bool {
+        let line = std::iter::once(task).chain(self.owners_of(task)).take_while(|it| self.has_failed(*it));
+        line.filter_map(|it| self.tables.owners.get(it))
+            .any(|owner| self.tables.steps.get(&(owner.parent, owner.step)).is_some_and(StepRow::is_again))
+    }
+
+    /// When a parent would continue a child that was withdrawn after the retry: fails its step again instead.
+    pub(super) fn stays_withdrawn(&mut self, child: Serial, now: Millis, out: &mut Out) -> bool {
+        let outlasts = self.tables.extras.get(child).is_some_and(|extra| extra.outlasts_retry);
+        let state = self.state_of(child).filter(|_| outlasts && self.has_failed(child));
+        let Some((state, &Owner { parent, step, .. })) = state.zip(self.tables.owners.get(child)) else {
+            return false;
+        };
+        self.with_extra(child, |extra| extra.outlasts_retry = false);
+        self.reopen_step(parent, step, child);
+        self.set_withdrawn(parent, step, true);
+        self.leave_parent(child, state, now, out);
+        true
     }
 
     pub(super) fn set_withdrawn(&mut self, parent: Serial, step: u32, is_withdrawn: bool) {
@@ -59,28 +145,23 @@ impl Queues {
         others.any(is_cause) || !failures.iter().any(is_cause)
     }
 
-    /// Those that a plain retry of an ended task would continue, also below the other children that it continues.
-    pub(super) fn withdrawn_below(&self, task: Serial, rules: Rules) -> Vec<Serial> {
-        let (mut left, mut found) = (vec![task], Vec::new());
+    /// The descendants that a plain retry of an ended task would continue.
+    pub(super) fn continued_below(&self, task: Serial, rules: Rules) -> Vec<Serial> {
+        let is_parent = |task: &Serial| self.is_parent(*task);
+        let (mut left, mut found) = (Vec::from_iter(Some(task).filter(is_parent)), Vec::new());
         for _ in 0..LOOKS_MAX {
             let Some(task) = left.pop() else { break };
-            if self.tables.spawned.first_under(task).is_none() {
-                continue;
-            }
             let (course, opened) = (self.course(task), self.opened(task));
-            let failures = opened.failures(task, "", course.is_strict, rules);
+            let mut failures = opened.failures(task, "", course.is_strict, rules);
             let escaped = with_causes(&failures, course.escaped.iter().copied());
-            let spares = opened.has_other_reason(task, &course, &failures);
-            for failure in failures.iter().filter(|it| !it.is_followed || it.is_in(&escaped)) {
-                let child = opened.tables.steps.get(&(task, failure.number)).and_then(StepRow::child);
-                match opened.withdrawn_child(task, failure) {
-                    Some(_) if spares => {}
-                    withdrawn => {
-                        found.extend(withdrawn);
-                        left.extend(child);
-                    }
-                }
+            if opened.has_other_reason(task, &course, &failures) {
+                failures.retain(|it| opened.withdrawn_child(task, it).is_none());
             }
+            failures.retain(|it| !it.is_followed || it.is_in(&escaped));
+            let numbers: Vec<_> = failures.iter().map(|it| it.number).collect();
+            let children = opened.revived_children(task, &numbers);
+            left.extend(children.iter().copied().filter(is_parent));
+            found.extend(children);
         }
         found
     }

@@ -221,7 +221,7 @@ record! {
         tasks: Vec<Serial>,
         /// Tasks that had ended already.
         ended: Vec<Serial>,
-        /// Unfinished tasks that the cancelled tasks pushed rather than spawned, and that therefore continue; at most 100.
+        /// Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100.
         left: Vec<Serial>,
         /// Cancelled tasks that continue during their grace period, to compensate.
         compensating: Vec<Serial>,

@@ -13,8 +13,9 @@ pub async fn take_out_repeats(
     let (mut dropped, force) = (Vec::new(), matches.is("force"));
     // Without a state, the retry is meant for dead compensations and outages, and does not end a stop.
     let own = matches.word("state").map(|_| format!("`{}` {STOPPED}", filter_of(matches)));
-    let is_stopped =
-        |because: &str| because.contains(STOPPED) && own.as_ref().is_none_or(|own| !because.contains(own));
+    let is_stopped = |because: &str| {
+        because.matches(STOPPED).count() > usize::from(own.as_ref().is_some_and(|own| because.contains(own)))
+    };
     for (task, it) in std::mem::take(found) {
         let because = why(space, task).await?;
         let said = |words: [&'static str; 2]| words.into_iter().find(|what| because.contains(what));
