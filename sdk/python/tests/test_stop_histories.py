@@ -53,7 +53,7 @@ class History:
         self.told: list[str] = []
 
     def tasks(self, *states: str, queue: str | None = None) -> list[int]:
-        found = [it for it in self.client.queue.list() if it.queue == queue or not queue and it.queue != "timers"]
+        found = [it for it in self.client.queue.list() if it.queue == queue or (not queue and it.queue != "timers")]
         return [it.task for it in found if it.state in states or not states]
 
     def settle(self) -> None:

@@ -91,7 +91,15 @@ fn the_same_child_goes_on(stage: Stage, way: Way) {
         Way::ByAnAgent => tasks(house, &format!("retry {parent} --as heron")),
         Way::ByNumber | Way::Unprotected => tasks(house, &format!("retry {parent}")),
     };
+    if is_filtered && stage == Stage::Refused {
+        assert_eq!(house.ask(&format!("queue show {parent}"))["state"], "cancelled", "{case}");
+        tasks(house, &format!("retry {parent}"));
+    }
     assert_eq!(order.spawn(), child, "{case}");
+    if stage == Stage::Refused {
+        let question = house.ask(&format!("queue show {child}"))["question"].to_string();
+        assert!(question.contains("again, after a person's no;"), "{case}: {question}");
+    }
     tasks(house, resume);
     assert_eq!(house.ask("queue stats pay")["pushed"], 1, "{case}");
 
