@@ -375,7 +375,9 @@ impl Rules {
 
     /// Every task remembers who has cancelled it, and whether that was only its parent.
     /// A purge, a person's no and the cancel of a cancelled child withdraw it, and a cancel outlasts an earlier retry above it.
-    /// The cancel of an ended task reaches the descendants that were retried without it.
+    /// The cancel of an ended task reaches the descendants that were retried without it, and a dead child keeps a cancel by its number.
+    /// A saga that has kept a cancel gets the results of the children that have outlasted its death.
+    /// A retry can name its filter, a task that misses its cancel gets a warning, and a purge does not count the children that it keeps.
     pub fn remembers_all_cancels(self) -> bool {
         self.0 >= 32
     }

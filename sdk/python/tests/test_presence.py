@@ -59,9 +59,13 @@ class Proxy:
     def _pass(self, source: socket.socket, sink: socket.socket) -> None:
         with suppress(OSError):
             while (data := source.recv(65_536)) and self.is_up:
+                self.see(data)
                 sink.sendall(data)
         with suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)
+
+    def see(self, data: bytes) -> None:
+        """Called before data is passed on."""
 
     def cut(self) -> None:
         self.is_up = False

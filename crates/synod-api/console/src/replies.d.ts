@@ -476,6 +476,7 @@ export interface QueueCancelReply {
 export interface QueueRetryReply {
   tasks: number[];
   kept: number[];
+  skipped: number[];
 }
 
 export interface QueuePauseHow {
@@ -1043,6 +1044,7 @@ export interface QueueRetry {
   children?: "keep" | "replace";
   again?: string[];
   keep?: boolean;
+  selected_by?: string;
 }
 
 export interface QueuePause {

@@ -23,7 +23,8 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "Expose", "input_modes output_modes"),
     ("queue", "ExposeReply", "input_modes output_modes"),
     ("queue", "Cancel", "force selected_by"),
-    ("queue", "Retry", "inside force children again keep"),
+    ("queue", "Retry", "inside force children again keep selected_by"),
+    ("queue", "RetryReply", "skipped"),
     ("queue", "Throttle", "causes"),
     (
         "queue",

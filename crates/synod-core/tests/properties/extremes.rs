@@ -198,6 +198,7 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         selected_by: None,
     }));
     queue(queue::Command::Retry(queue::Retry {
+        selected_by: None,
         tasks: vec![task],
         from: None,
         occurrence: None,

@@ -222,6 +222,8 @@ export interface RetryReply extends Reply {
   tasks: number[];
   /** Tasks left unchanged: they had not ended, or were done. */
   kept: number[];
+  /** Tasks left unchanged because of `selected_by`. */
+  skipped: number[];
 }
 
 /** The reason for the pause, and whether to take back leased tasks. */
@@ -1112,6 +1114,8 @@ export interface RetryOptions {
   again?: string[] | undefined;
   /** Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`. */
   keep?: boolean | undefined;
+  /** The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped. */
+  selectedBy?: string | undefined;
 }
 
 /** The named arguments of `queue.pause`. */

@@ -23,6 +23,7 @@ pub use records::OutputReply;
 pub use records::PushAllReply;
 pub use records::PushAllTask;
 pub use records::PushReply;
+pub use records::RetryReply;
 pub use records::ShowReply;
 pub use records::StepReply;
 pub use records::StepsReply;
@@ -166,6 +167,7 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.",
     again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
     keep: bool = "Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.",
+    selected_by: Option<String> = "The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.",
 } }
 
 verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, across all workers. Use it to keep all workers together below the rate limit of a provider."

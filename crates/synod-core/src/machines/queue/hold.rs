@@ -385,6 +385,7 @@ impl Queues {
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return Ok(State::Cancelled);
         }
+        self.warn_of_missed_cancel(task, cx.settings.rules());
         self.drop_question(task);
         self.forget_replies(task);
         if let Some(result) = result {

@@ -175,17 +175,21 @@ impl Queues {
         if retry.from.is_some() && !retry.again.is_empty() {
             return Err(refusal::invalid("`from` and `again` exclude each other; send one of them"));
         }
-        for &task in retry.tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
+        let is_skipped = |task: &Serial| {
+            retry.selected_by.is_some_and(|filter| self.is_stopped_for(*task, filter, cx.settings.rules()))
+        };
+        let (skipped, tasks): (Vec<_>, Vec<_>) = retry.tasks.iter().copied().partition(is_skipped);
+        for &task in tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
             let redoes = retry.from.is_some() || !retry.again.is_empty();
             if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || redoes)) {
                 self.check_retry(task, retry, cx.settings.rules())?;
             }
         }
-        if let Some(step) = retry.from {
+        if let Some(step) = retry.from.filter(|_| !tasks.is_empty()) {
             self.rewind(cx, retry, step, out)?;
         }
-        let mut reply = Retried { tasks: Vec::new(), kept: Vec::new() };
-        for &task in &retry.tasks {
+        let mut reply = Retried { tasks: Vec::new(), kept: Vec::new(), skipped };
+        for task in tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if !row.state.ended() && !retry.again.is_empty() {
                 return Err(refusal::conflict(format!(
@@ -435,9 +439,12 @@ impl Queues {
 
     fn purge_ended(&mut self, queue: u32, cx: &Context<'_>, out: &mut Out) -> Result<u64, Refusal> {
         self.check_purge(cx, self.tables.ended.under(queue).map(|(.., task)| task).take(PURGE_MAX))?;
-        let mut tasks = 0;
+        let (mut tasks, pinned) = (0, self.tables.pinned.len());
         while tasks < PURGE_MAX as u64 && self.forget_oldest(queue, cx.settings) {
             tasks += 1;
+        }
+        if cx.settings.rules().remembers_all_cancels() {
+            tasks = tasks.saturating_sub(self.tables.pinned.len().saturating_sub(pinned) as u64);
         }
         out.event(&TasksForgotten { tasks });
         Ok(tasks)

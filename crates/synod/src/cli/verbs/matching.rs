@@ -124,6 +124,23 @@ async fn owing(
     Ok((owing, unknown))
 }
 
+/// After a cancel by number: prints what is left to do for the first tasks that had ended already.
+pub async fn note_ended(space: &synod_client::Space, reply: &Value) -> Result<(), Failure> {
+    for task in reply["ended"].as_array().into_iter().flatten().filter_map(Value::as_u64).take(BATCH) {
+        let because = why(space, task).await?;
+        if because.contains(OWES_COMPENSATION) {
+            show::note(format!(
+                "task {task} has not compensated; let it do so with `synod queue retry {task}`"
+            ));
+        } else if because.contains(REPLACED) {
+            show::note(format!(
+                "task {task} was replaced, and this cancel does not reach the new task; find that with `synod queue tree`, or cancel by a label"
+            ));
+        }
+    }
+    Ok(())
+}
+
 /// The running schedules whose commands have this label, as far as the caller may see them.
 async fn scheduled(space: &synod_client::Space, label: &str) -> Result<Vec<Value>, Failure> {
     let (mut found, label) = (Vec::new(), json!(label).to_string());
@@ -181,6 +198,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     } else if !(matches.is("force") && matches.word("queue").is_some()) {
         dropped = take_out_repeats(&space, matches, &mut found, &mut refused).await?;
         take_out_doubles(&space, matches, &mut found, &mut refused).await?;
+        fields["selected_by"] = json!(state.map_or("", |_| filter_of(matches)));
     }
     let mut tasks: Vec<u64> = found.into_keys().collect();
     let (mut compensating, mut tried) = (BTreeSet::new(), BTreeSet::new());
@@ -198,8 +216,10 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             match space.call("queue", name, &fields).await {
                 Ok(reply) => {
                     changed.extend(reply["tasks"].as_array().into_iter().flatten().cloned());
-                    let going_on = reply["compensating"].as_array().into_iter().flatten();
-                    compensating.extend(going_on.filter_map(Value::as_u64));
+                    let numbers =
+                        |name: &str| reply[name].as_array().into_iter().flatten().filter_map(Value::as_u64);
+                    compensating.extend(numbers("compensating"));
+                    dropped.extend(numbers("skipped"));
                 }
                 // One task must not keep the others back.
                 Err(synod_client::Error::Refused(_)) if batch.len() > 1 => {

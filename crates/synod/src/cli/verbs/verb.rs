@@ -78,6 +78,9 @@ pub async fn send_body(
     if let Some(push) = push {
         note_workers_elsewhere(&space, &push.queue).await;
     }
+    if spec.name() == "queue.cancel" && !place.json {
+        super::matching::note_ended(&space, &pages::parse(&text)?).await?;
+    }
     if let Some(purge) = purge {
         note_unpurged(&space, &purge).await;
     }

@@ -319,6 +319,9 @@ class RetryReply(Reply):
     kept: Sequence[int] = ()
     """Tasks left unchanged: they had not ended, or were done."""
 
+    skipped: Sequence[int] = ()
+    """Tasks left unchanged because of `selected_by`."""
+
 
 class PauseHow(TypedDict):
     """The reason for the pause, and whether to take back leased tasks."""
@@ -1682,6 +1685,7 @@ class Queue(Handle):
         children: Literal["keep", "replace"] | None = None,
         again: Sequence[str] | None = None,
         keep: bool = False,
+        selected_by: str | None = None,
     ) -> RetryReply:
         """Retry dead or cancelled tasks.
 
@@ -1696,8 +1700,9 @@ class Queue(Handle):
             children: What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.
             again: Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
             keep: Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.
+            selected_by: The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.
         """
-        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
+        return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None, selected_by=selected_by)
 
     def pause(
         self,
@@ -2502,9 +2507,10 @@ class AsyncQueue(AsyncHandle):
         children: Literal["keep", "replace"] | None = None,
         again: Sequence[str] | None = None,
         keep: bool = False,
+        selected_by: str | None = None,
     ) -> RetryReply:
         """Retry dead or cancelled tasks. See `Queue.retry`."""
-        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None)
+        return await self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None, selected_by=selected_by)
 
     async def pause(
         self,

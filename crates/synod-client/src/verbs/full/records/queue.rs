@@ -62,6 +62,13 @@ CancelReply {
     compensating: Vec<u64> = "Cancelled tasks that continue during their grace period, to compensate.",
 } }
 
+record! { "The reply to `queue.retry`."
+RetryReply {
+    tasks: Vec<u64> = "Tasks that will be tried again.",
+    kept: Vec<u64> = "Tasks left unchanged: they had not ended, or were done.",
+    skipped: Vec<u64> = "Tasks left unchanged because of `selected_by`.",
+} }
+
 record! { "The reply to `queue.step`."
 StepReply {
     until: u64 = "When the lease ends unless it is extended again.",

@@ -46,7 +46,16 @@ impl Queues {
             self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(UNFOLLOWED)));
         }
         self.unpin(task);
-        let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return Ok(()) };
+        match rules.remembers_all_cancels() {
+            true => self.rejoin_withdrawn(task, rules),
+            false => self.rejoin_parent(task, rules),
+        }
+        Ok(())
+    }
+
+    /// Lets the parent of a retried task wait for it again, unless it has acted on its failure.
+    pub(super) fn rejoin_parent(&mut self, task: Serial, rules: Rules) {
+        let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return };
         self.unseal(parent);
         if self.tables.tasks.has(parent) {
             self.adopt(parent, task);
@@ -66,7 +75,6 @@ impl Queues {
                 self.note_redone(parent, step);
             }
         }
-        Ok(())
     }
 
     pub(in super::super) fn has_compensated(&self, task: Serial) -> bool {
@@ -90,7 +98,7 @@ impl Queues {
         out: &mut Out,
     ) -> Result<bool, Refusal> {
         self.unseal(child);
-        if self.stays_withdrawn(child, cx.now(), out) {
+        if self.stays_withdrawn(child, owner, cx.now(), out) {
             return Ok(true);
         }
         let state = self.tables.tasks.get(child).filter(|row| row.queue == queue).map(|row| row.state);
@@ -109,6 +117,7 @@ impl Queues {
                 if is_ordered && !(is_exchanged && cx.needs_yes) && !self.tables.orphans.has(child) =>
             {
                 self.forget_result(child);
+                self.forget_missed_cancel(child);
                 self.continue_child(cx, child, out)
             }
             (None | Some(State::Done), _) | (_, None) => Ok(false),
@@ -141,7 +150,7 @@ impl Queues {
     }
 
     /// Makes a task a child again that was dismissed at the end of its parent.
-    fn take_back(&mut self, child: Serial, owner: Owner) {
+    pub(super) fn take_back(&mut self, child: Serial, owner: Owner) {
         if !self.tables.owners.has(child) {
             self.tables.owners.put(child, owner);
             if self.is_unfinished(child) {

@@ -22,6 +22,9 @@ pub(super) const BETWEEN_TRIES: &str = "was cancelled between two tries";
 pub(in super::super) const UNFOLLOWED: &str =
     "no step has followed its cancel; if the cancel has stopped a compensation, make those steps `shielded`";
 
+/// The warning for a task that was cancelled, and became done without learning that.
+pub(super) const MISSED: &str = "it was cancelled, but became done before a call could raise that; undo its work yourself if the cancel must hold";
+
 const UNHANDLED: &str =
     "its grace period ended before it had compensated; raise `cancel_grace`, and retry it";
 
@@ -103,10 +106,11 @@ impl Queues {
 
     /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates.
     ///
-    /// For a child, its parent decides, unless a filter has selected it and the parent has not made up for it.
+    /// A child does not keep it if its parent has sent the cancel, or has made up for it.
     pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>) {
         let (reason, rules) = (cancel.reason, cx.settings.rules());
-        let is_selected = cancel.selected_by.is_some()
+        let is_withdrawn = rules.remembers_all_cancels() && !self.is_own_child(cx, task);
+        let is_selected = (cancel.selected_by.is_some() || is_withdrawn)
             && rules.tells_cancels_apart()
             && self.left_behind_by(task, rules).is_none();
         if cx.settings.rules().loses_no_compensation()
@@ -150,13 +154,17 @@ impl Queues {
     /// The step by which the program has learnt of its cancel.
     pub(in super::super) fn cancel_step(&self, task: Serial) -> Option<u32> {
         self.tables.courses.get(task)?.grace_ms?;
+        self.recorded_cancel(task)
+    }
+
+    /// The same from the steps alone, which is all that `opened` has of a sealed task.
+    pub(super) fn recorded_cancel(&self, task: Serial) -> Option<u32> {
         self.find_step(task, StepKind::Cancel, None, CANCEL, None).map(|(number, _)| number)
     }
 
     /// Whether a call has followed the cancel.
     pub(super) fn follows_cancel(&self, task: Serial) -> bool {
-        self.find_step(task, StepKind::Cancel, None, CANCEL, None)
-            .is_some_and(|(number, _)| !self.followers(task, number).1.is_empty())
+        self.recorded_cancel(task).is_some_and(|number| !self.followers(task, number).1.is_empty())
     }
 
     /// Whether the program has yet to learn of its cancel.
@@ -223,6 +231,26 @@ impl Queues {
         self.tables.deadlines.del(task);
         self.uncount_attempt(task);
         true
+    }
+
+    /// Before a task becomes done. A parent that has passed the cancel on gets the result, and undoes it.
+    pub(in super::super) fn warn_of_missed_cancel(&mut self, task: Serial, rules: Rules) {
+        let undoes = |parent: Serial| {
+            self.is_cancelling(parent) || self.is_unfinished(parent) && self.is_dismissed(task)
+        };
+        if rules.remembers_all_cancels()
+            && self.is_cancelling(task)
+            && !self.owners_of(task).next().is_some_and(undoes)
+        {
+            self.warn(task, MISSED);
+        }
+    }
+
+    /// When its parent takes the result after all.
+    pub(super) fn forget_missed_cancel(&mut self, task: Serial) {
+        if self.tables.courses.get(task).is_some_and(|it| it.warnings.iter().any(|it| **it == *MISSED)) {
+            self.with_course(task, |course| course.warnings.retain(|it| **it != *MISSED));
+        }
     }
 
     /// Names the innermost steps whose repeats a cancel has stopped.

@@ -112,6 +112,18 @@ impl Queues {
         std::iter::successors(above(&task), above)
     }
 
+    /// The parent and the step of a child, also of one that was dismissed to compensate.
+    pub(super) fn spawn_of(&self, task: Serial) -> Option<(Serial, u32)> {
+        if let Some(owner) = self.tables.owners.get(task) {
+            return Some((owner.parent, owner.step));
+        }
+        let parent = self.tables.origins.get(task)?.parent;
+        self.tables
+            .spawned
+            .first((parent, task, 0), (parent, task, u32::MAX))
+            .map(|(.., step)| (parent, step))
+    }
+
     /// The ended task above this one whose children are being cancelled.
     pub(in super::super) fn doomed_by(&self, task: Serial) -> Option<Serial> {
         if self.tables.orphans.is_empty() {

@@ -136,10 +136,17 @@ impl Queues {
         let is_passed = self.is_cancelling(task) && self.course(task).has_passed_cancel;
         let cancel = if is_passed { self.cancel_step(task).unwrap_or(u32::MAX) } else { 0 };
         // Like a failed step, a dead child may have had its effect, so it goes on before the cancel.
+        // So does one that has outlasted the death of its parent, and has not learnt of that.
+        let has_outlasted = |child: Serial| {
+            rules.remembers_all_cancels()
+                && !self.tables.owners.has(child)
+                && (self.state_of(child) == Some(State::Done)
+                    || self.is_cancelling(child) && self.opened(child).recorded_cancel(child).is_none())
+        };
         let goes_on = |child: Serial, row: &StepRow| {
             rules.delivers_kept_cancels()
                 && cancel == u32::MAX
-                && row.state == StepState::Dead
+                && (row.state == StepState::Dead || has_outlasted(child))
                 && self.tables.tasks.has(child)
                 && !self.has_given_up(child)
         };

@@ -261,6 +261,8 @@ impl Queues {
                 ),
                 false => format!("it is cancelled at {at}, unless it has ended"),
             });
+        } else if self.is_cancelling(task) && self.is_stranded(task, view.settings.rules()) {
+            say("it has died after its cancel, and has nothing to undo".into());
         } else if self.is_cancelling(task) {
             let when =
                 if self.tables.awaits.has(task) { "its children have ended" } else { "a worker takes it" };
@@ -277,7 +279,7 @@ impl Queues {
         } else if self.owes_compensation(task) {
             say(format!("it has died while it handled a failure; {OWES_COMPENSATION}"));
         }
-        self.why_not_undone(task, say);
+        self.why_not_undone(task, view.settings.rules(), say);
         if self.shows_question(task) && self.tables.leases.has(task) {
             say("it has a question while its steps run; see `synod inbox`".into());
         }

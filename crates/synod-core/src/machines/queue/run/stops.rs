@@ -6,7 +6,7 @@
 //! ```
 //!
 //! A retry continues children, so their stops count for their parent too, unless it has dropped them itself.
-//! The node only tells this in `why`. The command line selects the tasks, and skips the others.
+//! The command line selects the tasks by `why`, and the retry checks them again, because a cancel may come in between.
 
 use super::super::*;
 use super::refunds::GENERATIONS_MAX;
@@ -68,6 +68,18 @@ impl Queues {
         if extra.is_dismissed { extra.stopped_by.as_deref().map(Some) } else { self.stop_of(child) }
     }
 
+    /// Whether a cancel by this filter has met the task. It meets parents first.
+    pub(super) fn has_met(&self, task: Serial, filter: &str) -> bool {
+        self.tables.extras.get(task).is_some_and(|extra| {
+            extra.stopped_by.as_deref() == Some(filter)
+                || extra.is_dropped && self.labelled(filter, task..=task).next().is_some()
+        })
+    }
+
+    pub(super) fn is_dismissed(&self, child: Serial) -> bool {
+        self.tables.extras.get(child).is_some_and(|extra| extra.is_dismissed)
+    }
+
     /// Whether a filter has stopped the task before its question was answered, so that a retry asks again.
     pub(in super::super) fn asks_again(&self, task: Serial) -> bool {
         self.stop_of(task).flatten().is_some()
@@ -87,19 +99,38 @@ impl Queues {
         }
     }
 
-    /// The sentence for a dead or cancelled task, which shares the fate of the children that its retry would continue.
+    /// The stops that count for a dead or cancelled task: its own, and those of the children that its retry would continue.
     ///
-    /// A cancelled one also shares that of all tasks that have led to it. A dead one may be a refund, so only that of parents which are no sagas.
-    pub(super) fn why_stopped(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
-        let is_dead = self.state_of(task) == Some(State::Dead);
-        let line: Vec<_> = match is_dead {
+    /// A cancelled one also shares those of all tasks that have led to it. A dead one may be a refund, so only those of parents which are no sagas.
+    fn stops_around(&self, task: Serial, rules: Rules) -> Vec<(Serial, Option<&str>)> {
+        let line: Vec<_> = match self.state_of(task) == Some(State::Dead) {
             true => once(task).chain(self.owners_of(task).take_while(|it| !self.is_saga(*it))).collect(),
             false => self.with_ancestors(task).take(GENERATIONS_MAX).collect(),
         };
         let above = line.into_iter().filter_map(|it| Some((it, self.stop_of(it)?)));
         let below = self.continued_below(task, rules).into_iter();
-        let stops: Vec<_> = above.chain(below.filter_map(|it| Some((it, self.stop_of_child(it)?)))).collect();
-        let is_refund = is_dead && self.may_be_refund(task);
+        above.chain(below.filter_map(|it| Some((it, self.stop_of_child(it)?)))).collect()
+    }
+
+    fn is_dead_refund(&self, task: Serial) -> bool {
+        self.state_of(task) == Some(State::Dead) && self.may_be_refund(task)
+    }
+
+    /// Whether a retry by this filter skips the task. No stop holds back a compensation.
+    pub(in super::super) fn is_stopped_for(&self, task: Serial, filter: &str, rules: Rules) -> bool {
+        let is_foreign =
+            |stop: Option<&str>| stop.is_none_or(|it| it != filter && !self.is_dead_refund(task));
+        rules.remembers_all_cancels()
+            && self.has_failed(task)
+            && (self.is_unapproved(task)
+                || self.is_stranded(task, rules)
+                || self.undoing_since(task).is_none()
+                    && self.stops_around(task, rules).iter().any(|it| is_foreign(it.1)))
+    }
+
+    /// The sentences about these stops.
+    pub(super) fn why_stopped(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
+        let (stops, is_refund) = (self.stops_around(task, rules), self.is_dead_refund(task));
         match stops.iter().find(|it| it.1.is_none()).map(|it| it.0) {
             Some(it) if it == task => say(format!("it {DROPPED}, so a retry by a filter skips it")),
             Some(it) if it < task => {

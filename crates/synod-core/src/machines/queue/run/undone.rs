@@ -1,7 +1,7 @@
 //! Refuses the retries that would build on undone work, or do work twice. `force` overrules these checks.
 
 use super::super::*;
-use super::cancel::BETWEEN_TRIES;
+use super::cancel::{BETWEEN_TRIES, MISSED};
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;
@@ -16,6 +16,9 @@ pub(super) const NEW_KEYS: &str = "`--from` repeats all later effects, with new 
 /// Follows that after a cancel.
 pub(super) const UNDONE_NOTHING: &str =
     "; if it has undone nothing, retry it with `--force --keep` instead, which keeps all results and keys";
+
+/// What to do about a dead child whose parent has compensated without it.
+const STRANDED: &str = "check whether its failed step had its effect, because a retry would repeat that step, and its parent would not undo it";
 
 pub(super) fn still_cancelling(child: Serial, task: Serial) -> Refusal {
     conflict(format!(
@@ -66,7 +69,7 @@ impl Queues {
             Some(child) if self.is_unfinished(child) => Err(still_cancelling(child, task)),
             Some(child) => Err(conflict(format!(
                 "task {child}, below task {task}, {}, or add `--force` to go on",
-                self.loose_end(child)
+                self.loose_end(child, rules)
             ))),
             None => Ok(()),
         }
@@ -100,6 +103,21 @@ impl Queues {
         let is_saga = self.has_grace(parent) && (rules.guards_all_children() || self.has_grace(task));
         let has_given_up = rules.asks_before_retries() && self.course(parent).has_given_up;
         (is_saga || has_given_up).then(|| self.passed_by(task))?
+    }
+
+    /// Whether a dead child has no compensation to continue, and its parent has compensated for a cancel without it.
+    pub(super) fn is_stranded(&self, task: Serial, rules: Rules) -> bool {
+        let is_passed = |(parent, step): (Serial, u32)| {
+            let opened = self.opened(parent);
+            opened.recorded_cancel(parent).is_some_and(|cancel| step < cancel)
+                && opened.follows_cancel(parent)
+        };
+        rules.remembers_all_cancels()
+            && self.state_of(task) == Some(State::Dead)
+            && self.spawn_of(task).is_some_and(is_passed)
+            && (self.undoing_since(task).is_none()
+                || self.is_cancelling(task)
+                    && self.opened(task).steps_after(task, 0).all(|(_, row)| row.has_failed()))
     }
 
     /// The parent of a task, if it has acted on its failure.
@@ -168,8 +186,9 @@ impl Queues {
     }
 
     /// What is wrong with such a task, and what to do.
-    fn loose_end(&self, task: Serial) -> String {
+    fn loose_end(&self, task: Serial, rules: Rules) -> String {
         match self.state_of(task) {
+            _ if self.is_stranded(task, rules) => format!("is dead; {STRANDED}"),
             Some(State::Done) => {
                 "is done, but its parent has not got its result; check whether you must undo its work".into()
             }
@@ -186,6 +205,9 @@ impl Queues {
         let plain = |flags: &str| format!("retry it with `synod queue retry {task}{flags}`");
         if !rules.orders_compensations() {
             return plain("");
+        }
+        if self.is_stranded(task, rules) {
+            return format!("its parent {GIVEN_UP}; {STRANDED}");
         }
         let is_cancelling = self.is_cancelling(task);
         if self.is_replaced(task) && self.undoing_since(task).is_none() {
@@ -261,10 +283,10 @@ impl Queues {
     }
 
     /// Sentences about what an ended task has left open below it.
-    pub(super) fn why_not_undone(&self, task: Serial, say: &mut impl FnMut(String)) {
+    pub(super) fn why_not_undone(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
         let all = if self.is_unfinished(task) { Vec::new() } else { self.loose_ends(task) };
         for &child in all.iter().take(NAMED_MAX) {
-            say(format!("task {child}, below it, {}", self.loose_end(child)));
+            say(format!("task {child}, below it, {}", self.loose_end(child, rules)));
         }
         if all.len() > NAMED_MAX {
             say(format!("there are {} such tasks below it", all.len()));
@@ -310,15 +332,16 @@ impl Queues {
         children.take(LOOKS_MAX).filter(has_compensated).collect()
     }
 
-    /// The warnings of descendants about steps that a cancel has left without an outcome, and about results that may be outdated.
+    /// The warnings of descendants about steps that a cancel has left without an outcome, about missed cancels, and about results that may be outdated.
     fn doubts_below(&self, task: Serial) -> Vec<(Serial, &str)> {
         let (mut parents, mut found, mut looks) = (vec![task], Vec::new(), LOOKS_MAX);
         while let Some(parent) = parents.pop() {
             for (_, child, _) in self.tables.spawned.under(parent).take(looks) {
                 let warnings = self.tables.courses.get(child).into_iter().flat_map(|it| &it.warnings);
                 let is_done = self.state_of(child) == Some(State::Done);
-                let is_meant =
-                    |text: &&str| text.contains(BETWEEN_TRIES) || is_done && text.contains(REOPENED);
+                let is_meant = |text: &&str| {
+                    text.contains(BETWEEN_TRIES) || is_done && (text.contains(REOPENED) || *text == MISSED)
+                };
                 found.extend(warnings.map(|it| &**it).filter(is_meant).map(|it| (child, it)));
                 parents.push(child);
                 looks -= 1;

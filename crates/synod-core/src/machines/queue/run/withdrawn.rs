@@ -13,24 +13,49 @@ const LOOKS_MAX: usize = 10_000;
 
 impl Queues {
     /// Before a cancel that names this task. A parent that cancels its own children wants them back in a retry.
+    ///
+    /// So does an operator whose filter has stopped the parent too.
     pub(in super::super) fn note_named(&mut self, cx: &Context<'_>, task: Serial, filter: Option<&str>) {
-        let (rules, parent) = (cx.settings.rules(), self.owners_of(task).next());
-        let holder = parent.and_then(|parent| self.tables.leases.get(parent)).map(|lease| lease.agent);
-        let is_own = holder == Some(cx.caller.agent);
+        let rules = cx.settings.rules();
+        let is_own = self.is_own_child(cx, task);
         let by = if is_own { Canceller::Parent } else { Canceller::Other };
         self.note_canceller(task, filter.map_or(by, Canceller::Filter), rules);
-        let Some(parent) = parent.filter(|_| !is_own && self.state_of(task) != Some(State::Done)) else {
+        if is_own || self.state_of(task) == Some(State::Done) {
             return;
-        };
-        // A label that the parent has too does not single the child out.
-        let is_shared = filter.is_some_and(|it| self.labelled(it, parent..=parent).next().is_some());
-        let is_singled_out = rules.remembers_all_cancels() && !is_shared;
-        if rules.asks_before_retries() && (is_singled_out || self.state_of(task) != Some(State::Cancelled)) {
+        }
+        if !rules.remembers_all_cancels() {
+            let is_open = self.tables.owners.has(task) && self.state_of(task) != Some(State::Cancelled);
+            if is_open && rules.asks_before_retries() {
+                self.note_withdrawn(task);
+            }
+        } else if let Some((parent, _)) = self.spawn_of(task)
+            && filter.is_none_or(|filter| !self.has_met(parent, filter))
+        {
             self.note_withdrawn(task);
+            if self.awaits_continuation(task) {
+                self.with_extra(task, |extra| extra.outlasts_retry = true);
+            }
         }
-        if is_singled_out && self.awaits_continuation(task) {
-            self.with_extra(task, |extra| extra.outlasts_retry = true);
+    }
+
+    /// Whether the caller holds the parent of this task.
+    pub(super) fn is_own_child(&self, cx: &Context<'_>, task: Serial) -> bool {
+        let lease = self.spawn_of(task).and_then(|(parent, _)| self.tables.leases.get(parent));
+        lease.is_some_and(|lease| lease.agent == cx.caller.agent)
+    }
+
+    /// At a retry. A child stays withdrawn if that only continues its compensation.
+    pub(super) fn rejoin_withdrawn(&mut self, task: Serial, rules: Rules) {
+        let Some((parent, step)) = self.spawn_of(task) else { return };
+        self.unseal(parent);
+        let Some(row) = self.tables.steps.get(&(parent, step)) else { return };
+        let stays = self.is_cancelling(task) && row.details.as_ref().is_some_and(|it| it.is_withdrawn);
+        if row.is_again() && self.owes_cancel(task) {
+            let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
+            self.take_back(task, Owner { parent, step, depth });
         }
+        self.rejoin_parent(task, rules);
+        self.set_withdrawn(parent, step, stays);
     }
 
     /// Before a purge or a person's no cancels this task.
@@ -42,7 +67,7 @@ impl Queues {
     }
 
     fn note_withdrawn(&mut self, task: Serial) {
-        let Some(&Owner { parent, step, .. }) = self.tables.owners.get(task) else { return };
+        let Some((parent, step)) = self.spawn_of(task) else { return };
         self.unseal(parent);
         if self.tables.steps.get(&(parent, step)).is_some_and(|row| row.child() == Some(task)) {
             self.set_withdrawn(parent, step, true);
@@ -81,7 +106,7 @@ impl Queues {
         spared
     }
 
-    fn has_failed(&self, task: Serial) -> bool {
+    pub(super) fn has_failed(&self, task: Serial) -> bool {
         matches!(self.state_of(task), Some(State::Dead | State::Cancelled))
     }
 
@@ -91,21 +116,27 @@ impl Queues {
 
     /// Whether a retry has reopened the step of this ended task, or of an ended task above it.
     fn awaits_continuation(&self, task: Serial) -> bool {
-        let line = std::iter::once(task).chain(self.owners_of(task)).take_while(|it| self.has_failed(*it));
-        line.filter_map(|it| self.tables.owners.get(it))
-            .any(|owner| self.tables.steps.get(&(owner.parent, owner.step)).is_some_and(StepRow::is_again))
+        let above = |task: Serial| self.spawn_of(task).filter(|_| self.has_failed(task));
+        std::iter::successors(above(task), |(parent, _)| above(*parent))
+            .any(|step| self.tables.steps.get(&step).is_some_and(StepRow::is_again))
     }
 
     /// When a parent would continue a child that was withdrawn after the retry: fails its step again instead.
-    pub(super) fn stays_withdrawn(&mut self, child: Serial, now: Millis, out: &mut Out) -> bool {
+    pub(super) fn stays_withdrawn(
+        &mut self,
+        child: Serial,
+        owner: Owner,
+        now: Millis,
+        out: &mut Out,
+    ) -> bool {
         let outlasts = self.tables.extras.get(child).is_some_and(|extra| extra.outlasts_retry);
-        let state = self.state_of(child).filter(|_| outlasts && self.has_failed(child));
-        let Some((state, &Owner { parent, step, .. })) = state.zip(self.tables.owners.get(child)) else {
+        let Some(state) = self.state_of(child).filter(|_| outlasts && self.has_failed(child)) else {
             return false;
         };
         self.with_extra(child, |extra| extra.outlasts_retry = false);
-        self.reopen_step(parent, step, child);
-        self.set_withdrawn(parent, step, true);
+        self.take_back(child, owner);
+        self.reopen_step(owner.parent, owner.step, child);
+        self.set_withdrawn(owner.parent, owner.step, true);
         self.leave_parent(child, state, now, out);
         true
     }

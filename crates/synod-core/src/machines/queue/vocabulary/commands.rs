@@ -269,6 +269,8 @@ verbs! {
             again: Vec<&'a str> [0..=100],
             /// Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.
             keep: bool,
+            /// The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.
+            selected_by: Option<&'a str> [0..=1000],
         } -> Retried: Normal Write does [Writes] like push on [queue_of(each tasks)] args ["tasks"] refuses [NotFound, Conflict, Invalid]
             model "Use it when the cause of the failure is fixed: the tasks get new attempts." example r#"{"tasks":[871]}"#,
         /// Pause a queue: no task can be claimed until `resume`.

@@ -232,6 +232,8 @@ record! {
         tasks: Vec<Serial>,
         /// Tasks left unchanged: they had not ended, or were done.
         kept: Vec<Serial>,
+        /// Tasks left unchanged because of `selected_by`.
+        skipped: Vec<Serial>,
     }
     /// Whether a queue is paused.
     pub struct Paused {
