@@ -381,4 +381,9 @@ impl Rules {
     pub fn remembers_all_cancels(self) -> bool {
         self.0 >= 32
     }
+
+    /// A pause or a revocation leaves a message with the webhook sender.
+    pub fn completes_pushes(self) -> bool {
+        self.0 >= 32
+    }
 }

@@ -244,7 +244,10 @@ impl Hooks for Mail {
             }
             Reaction::Recalled { agent } => {
                 for message in self.held_by(*agent) {
-                    self.put_back(message, moment.time, out);
+                    // A push that is under way cannot be taken back.
+                    if !(settings.rules().completes_pushes() && self.tables.pushing.has(message)) {
+                        self.put_back(message, moment.time, out);
+                    }
                 }
             }
             Reaction::Asked { queue, task, question, id, to } => {
