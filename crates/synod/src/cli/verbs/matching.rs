@@ -125,9 +125,13 @@ async fn owing(
 }
 
 /// After a cancel by number: prints what is left to do for the first tasks that had ended already.
-pub async fn note_ended(space: &synod_client::Space, reply: &Value) -> Result<(), Failure> {
+pub async fn note_ended(space: &synod_client::Space, reply: &Value) {
     for task in reply["ended"].as_array().into_iter().flatten().filter_map(Value::as_u64).take(BATCH) {
-        let because = why(space, task).await?;
+        let Ok(because) = why(space, task).await else {
+            return show::note(format!(
+                "the cancel holds, but the node did not tell whether the ended tasks have compensated; see `synod queue why {task}`"
+            ));
+        };
         if because.contains(OWES_COMPENSATION) {
             show::note(format!(
                 "task {task} has not compensated; let it do so with `synod queue retry {task}`"
@@ -138,7 +142,6 @@ pub async fn note_ended(space: &synod_client::Space, reply: &Value) -> Result<()
             ));
         }
     }
-    Ok(())
 }
 
 /// The running schedules whose commands have this label, as far as the caller may see them.
