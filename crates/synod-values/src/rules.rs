@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 32;
+pub const NEWEST: u16 = 33;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -385,5 +385,10 @@ impl Rules {
     /// A pause or a revocation leaves a message with the webhook sender.
     pub fn completes_pushes(self) -> bool {
         self.0 >= 32
+    }
+
+    /// A retried child ends with its parent, also if that has forgotten its step. Only version 32 has let it go on.
+    pub fn adopts_forgotten_children(self) -> bool {
+        self.0 != 32
     }
 }

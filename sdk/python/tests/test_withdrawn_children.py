@@ -80,6 +80,49 @@ def test_the_cancel_of_a_dead_saga_leaves_its_retried_refund(client: Client) -> 
     assert states(client, "refunds") == ["ready"]
 
 
+@pytest.mark.parametrize("how", ["restart", "--from"])
+def test_a_retried_child_of_forgotten_steps_ends_with_its_parent(client: Client, how: str) -> None:
+    def supervisor(task: Task[Any]) -> None:
+        if task.body == "first":
+            task.gather([task.spawn("pay", name="pay")], return_exceptions=how == "restart")
+            task.restart("second")
+        task.sleep("idle", 3600)
+
+    top = client.queue.push("work", "first").task
+    with working(client, supervisor):
+        happens(client, "suspended", top)
+        [pay] = (it.task for it in client.queue.list(queue="pay").tasks)
+        kill(client, "pay")
+        if how == "restart":
+            next(it for it in client.events(after="0", event="queue.stepped") if it.data["name"] == "idle")
+        else:
+            assert ended(client, top).state == "dead"
+    if how == "--from":
+        client.queue.retry([top], from_="pay")
+    client.queue.retry([pay], force=True)
+    client.queue.cancel([top])
+    assert states(client, "pay") == ["cancelled"]
+
+
+def route_commands(client: Client, proxy: type[Proxy], monkeypatch: pytest.MonkeyPatch) -> None:
+    port = proxy(urlsplit(client._node.url).port).server.getsockname()[1]
+    monkeypatch.setenv("SYNOD_URL", f"http://127.0.0.1:{port}")
+    monkeypatch.setenv("SYNOD_TOKEN", client._node._target.token)
+
+
+def test_a_cancel_stands_if_the_node_is_lost_before_its_notes(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    class Broken(Proxy):
+        def see(self, data: bytes) -> None:
+            if b"/queue/why" in data:
+                self.cut()
+
+    task = client.queue.push("pay").task
+    kill(client, "pay")
+    route_commands(client, Broken, monkeypatch)
+    said = run(client, "queue", "cancel", task)
+    assert (said.returncode, f"see `synod queue why {task}`" in said.stderr) == (0, True), said.stderr
+
+
 def test_a_withdrawal_holds_while_a_retry_runs(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     class Late(Proxy):
         """Withdraws a task when the command has selected it, just before the node gets the retry."""
@@ -90,8 +133,7 @@ def test_a_withdrawal_holds_while_a_retry_runs(client: Client, monkeypatch: pyte
 
     stays, late = (client.queue.push("pay", labels=["order=1"]).task for _ in range(2))
     cancel(client)
-    monkeypatch.setenv("SYNOD_URL", f"http://127.0.0.1:{Late(urlsplit(client._node.url).port).server.getsockname()[1]}")
-    monkeypatch.setenv("SYNOD_TOKEN", client._node._target.token)
+    route_commands(client, Late, monkeypatch)
     said = retry(client, "--state", "cancelled", "--json")
     assert (json.loads(said.stdout), states(client, "pay")) == (
         {"tasks": [stays], "skipped": [late]},
@@ -108,6 +150,14 @@ def test_the_node_skips_what_another_cancel_has_stopped(client: Client, by: str)
     reply = client.queue.retry([stopped, withdrawn, dead], selected_by=by)
     expected = ([stopped, dead], [withdrawn]) if by == "order=1" else ([dead], [stopped, withdrawn])
     assert (reply.tasks, reply.skipped) == expected
+
+
+def test_a_skipped_task_keeps_its_steps(client: Client) -> None:
+    task = client.queue.push("pay").task
+    client.queue.step(task, client.queue.claim("pay").tasks[0].fence, "charge", result=1)
+    client.queue.cancel([task])
+    assert client.queue.retry([task], from_="charge", selected_by="order=1").skipped == [task]
+    assert [step.name for step in client.queue.steps(task).steps] == ["charge"]
 
 
 class Shipments:

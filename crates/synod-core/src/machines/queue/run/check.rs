@@ -83,6 +83,13 @@ impl Queues {
                     && tables.owners.get(child).is_some_and(|owner| owner.parent == parent)
             );
         }
+        for (child, owner) in tables.owners.iter() {
+            let is_due = self.is_unfinished(child) && tables.tasks.has(owner.parent);
+            assert!(
+                !is_due || tables.children.has((owner.parent, child)),
+                "task {child} counts as an unfinished child of its parent"
+            );
+        }
         for (task, awaits) in tables.awaits.iter() {
             assert!(matches!(
                 tables.tasks.get(task).map(|row| row.state),

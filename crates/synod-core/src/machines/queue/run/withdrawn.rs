@@ -48,7 +48,12 @@ impl Queues {
     pub(super) fn rejoin_withdrawn(&mut self, task: Serial, rules: Rules) {
         let Some((parent, step)) = self.spawn_of(task) else { return };
         self.unseal(parent);
-        let Some(row) = self.tables.steps.get(&(parent, step)) else { return };
+        let Some(row) = self.tables.steps.get(&(parent, step)) else {
+            if rules.adopts_forgotten_children() {
+                self.rejoin_parent(task, rules);
+            }
+            return;
+        };
         let stays = self.is_cancelling(task) && row.details.as_ref().is_some_and(|it| it.is_withdrawn);
         if row.is_again() && self.owes_cancel(task) {
             let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
