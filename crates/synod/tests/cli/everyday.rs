@@ -81,6 +81,8 @@ fn a_transaction_happens_whole_or_not_at_all() {
     let file = r#"[{"queue.push":{"queue":"q","body":2}},{"kv.put":{"key":"a","value":1,"if_absent":true}}]"#;
     let said = house.fed(&["txn", "-"], file.as_bytes());
     assert_eq!(said.exit, 1, "{said:?}");
+    let said = house.run(&["txn", file]);
+    assert!(said.exit == 2 && said.err.contains("pipe it into `synod txn -`"), "{said:?}");
     assert_eq!(house.json(&["queue", "stats", "q"])["pushed"], 1);
 }
 

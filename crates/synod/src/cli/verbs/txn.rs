@@ -29,7 +29,11 @@ pub fn command() -> Command {
 
 /// Sends the transaction.
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
-    let (names, body) = commands(&input::text(matches.text("file"))?)?;
+    let file = matches.text("file");
+    if file.starts_with(['[', '{']) && !std::path::Path::new(file).exists() {
+        return Err(Failure::usage("the argument is JSON instead of a file; pipe it into `synod txn -`"));
+    }
+    let (names, body) = commands(&input::text(file)?)?;
     let space = super::own_task::space(place, "space.txn", matches).await?;
     let answer = space.send_txn(&body, matches.word(grammar::KEY)).await?;
     let reply: TxnReply = parse(&answer).unwrap_or_default();
