@@ -391,4 +391,15 @@ impl Rules {
     pub fn adopts_forgotten_children(self) -> bool {
         self.0 != 32
     }
+
+    /// A withdrawn child stays cancelled when its cancelled parent is retried, unless one cancel has named that and all its children.
+    /// A child that has died of only withdrawn children counts as withdrawn, and a dead child shares the stop of an ended saga.
+    pub fn follows_withdrawals(self) -> bool {
+        self.0 >= 33
+    }
+
+    /// A restart that cancels children leaves a warning.
+    pub fn warns_of_restarts(self) -> bool {
+        self.0 >= 33
+    }
 }

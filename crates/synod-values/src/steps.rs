@@ -26,6 +26,8 @@ pub const OWES_COMPENSATION: &str = "a retry continues with that";
 pub const OWN_ERROR: &str = "has died of an error of its own";
 /// Words of `why` about a child whose parent is deleted, so that no record tells.
 pub const DELETED: &str = "is deleted, and may have gone on after its failure";
+/// Words of `why` about failed steps that may have had their effect.
+pub const IN_DOUBT: &str = "may have lost only the answer";
 /// Words of the reason for which a worker has stopped a loop.
 pub const SHIFTED: &str = "would get each other's records";
 /// Words of the reason for which a worker has stopped a run whose repeated step has changed what a later effect should be.

@@ -264,7 +264,10 @@ def test_a_run_is_revived_or_skipped_as_a_whole(
     said = run(client, "queue", "retry", *scope, "--state", state)
     revived = list(client.queue.claim("work").tasks) + list(client.queue.claim("pay").tasks)
     is_wanted = then == "nothing" and (state == "dead" or scope[0] == "--label")
-    assert (bool(revived), said.returncode == 0) == (is_wanted, is_wanted), said
+    if (then, state, scope[0]) == ("pay withdrawn", "cancelled", "--label"):
+        assert (len(revived), states(client, "pay"), said.returncode) == (1, ["cancelled"], 0), said
+    else:
+        assert (bool(revived), said.returncode == 0) == (is_wanted, is_wanted), said
 
 
 def test_it_retries_the_refund_of_a_run_that_was_pushed_again(client: Client) -> None:

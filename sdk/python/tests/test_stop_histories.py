@@ -39,7 +39,10 @@ def program(task: Task[Any]) -> None:
     if task.body["has_timer"]:
         timer = task.spawn("timers")
         task.step("stop", lambda: task.client.queue.cancel([timer.id]).tasks)
-    task.gather([task.spawn(**child, name=f"child {nth}") for nth, child in enumerate(task.body["children"])])
+    children = [task.spawn(**child, name=f"child {nth}") for nth, child in enumerate(task.body["children"])]
+    if task.body.get("waits"):
+        task.receive("close")
+    task.gather(children)
 
 
 class History:
@@ -167,3 +170,23 @@ def test_a_retry_by_label_completes_a_run_after_outages_and_its_own_cancel(clien
             history.retry("order=1", state)
         history.end_leaves(len(tasks), fail=False)
         assert history.tasks("done") == tasks, history.story()
+
+
+@pytest.mark.parametrize("seed", SEEDS[: len(SEEDS) // 2])
+def test_a_stopped_run_resumes_without_what_was_withdrawn(client: Client, seed: int) -> None:
+    dice = Random(seed)
+    top = client.queue.push("work", {**tree(dice, 2, None), "waits": True}).task
+    history = History(client, dice)
+    with working(client, program, strict=dice.random() < 0.5):
+        history.settle()
+        task = dice.choice([it for it in history.tasks() if it != top])
+        events = [[top], [task], *[[]] * dice.randint(0, 2)]
+        for tasks in dice.sample(events, len(events)):
+            if tasks:
+                history.stop(tasks, FOR_GOOD, "cancel", *tasks)
+            else:
+                history.happen("outage")
+        history.stops[top].clear()
+        history.command("retry", top)
+        history.settle()
+        history.check("")

@@ -104,6 +104,83 @@ def test_a_retried_child_of_forgotten_steps_ends_with_its_parent(client: Client,
     assert states(client, "pay") == ["cancelled"]
 
 
+@pytest.mark.parametrize("depth", [0, 1])
+@pytest.mark.parametrize("scope", [("--queue", "pay"), ("--label", "order=1")])
+def test_a_filter_revives_no_dead_task_below_a_cancelled_saga(client: Client, depth: int, scope: Any) -> None:
+    def show(task: Task[Any]) -> None:
+        child = task.spawn("work", task.body - 1) if task.body else task.spawn("pay")
+        if task.body == depth:
+            task.receive("close")
+        task.gather([child])
+
+    top = client.queue.push("work", depth, labels=["order=1"]).task
+    with working(client, show, **SAGA):
+        next(it for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == "pay")
+        kill(client, "pay")
+        assert [ended(client, it.task).state for it in client.queue.list() if it.task != top] == ["dead"] * (depth + 1)
+        client.queue.cancel([top])
+        assert ended(client, top).state == "cancelled"
+        said = run(client, "queue", "retry", *scope)
+    assert ("skipped those that another cancel has stopped" in said.stderr, states(client, "pay")) == (True, ["dead"])
+
+
+def test_a_filter_retries_the_dead_refund_of_a_cancelled_saga(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        try:
+            task.receive("delivered")
+        except TaskCancelled:
+            task.gather([task.spawn("refunds")], return_exceptions=True)
+            raise
+
+    top = client.queue.push("work").task
+    with working(client, order, **SAGA):
+        happens(client, "suspended", top)
+        client.queue.cancel([top])
+        next(it for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == "refunds")
+        kill(client, "refunds")
+        assert ended(client, top).state == "cancelled"
+    [refund] = (it.task for it in client.queue.list(queue="refunds"))
+    assert client.queue.retry([refund], selected_by="").tasks == [refund]
+
+
+def test_one_cancel_of_a_parent_and_its_child_withdraws_nothing(client: Client) -> None:
+    top = client.queue.push("work", 0).task
+    with working(client, family):
+        happens(client, "suspended", top)
+        client.queue.cancel([it.task for it in client.queue.list()])
+        client.queue.retry([top])
+        with working(client, lambda _: None, "pay"):
+            assert ended(client, top).state == "done"
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_a_restart_does_not_cancel_children_silently(client: Client, strict: bool) -> None:
+    def supervisor(task: Task[Any]) -> None:
+        if task.body == 0:
+            task.spawn("pay")
+        if task.body < 2:
+            task.restart(task.body + 1)
+
+    top = client.queue.push("work", 0).task
+    with working(client, supervisor, strict=strict):
+        assert ended(client, top).state == ("dead" if strict else "done")
+    words = "restarts without gathering `pay`" if strict else "a restart has cancelled unfinished children (tasks: 1,"
+    assert words in str(client.queue.why(top).because)
+
+
+def test_a_cancel_says_that_a_dead_task_may_have_paid(client: Client) -> None:
+    def order(task: Task[Any]) -> None:
+        def charge() -> None:
+            raise TimeoutError(task.step_key)
+
+        task.with_options(retries=0).step("charge", charge)
+
+    task = client.queue.push("work").task
+    with working(client, order, strict=True):
+        assert ended(client, task).state == "dead"
+    assert "may have had its effect" in run(client, "queue", "cancel", task).stderr
+
+
 def route_commands(client: Client, proxy: type[Proxy], monkeypatch: pytest.MonkeyPatch) -> None:
     port = proxy(urlsplit(client._node.url).port).server.getsockname()[1]
     monkeypatch.setenv("SYNOD_URL", f"http://127.0.0.1:{port}")

@@ -233,6 +233,17 @@ test("a refused payment is repeated although another step has failed, and a new 
   assert.match((await synod.queue.why(task)).because.join(), /`receipt May` may have lost only its answer/);
 });
 
+test("a restart does not cancel children silently", async (context) => {
+  const { synod } = connect();
+  working(context, synod, async (task) => {
+    await task.spawn("pay", null);
+    await task.restart();
+  }, { strict: true });
+  const { task } = await synod.queue.push("work", null);
+  assert.equal((await ended(synod, task)).state, "dead");
+  assert.match((await synod.queue.why(task)).because.join(), /restarts without gathering `pay`/);
+});
+
 test("force repeats only the failed item of a strict batch", async (context) => {
   const { synod } = connect();
   const keys = /** @type {string[]} */ ([]);

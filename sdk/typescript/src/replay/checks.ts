@@ -231,9 +231,14 @@ export class Checks {
     const { calls, seen } = this.run.replay.root;
     const left = [...calls].find((call) => !call.terms && call.seen === seen && !isBookkeeping(call));
     if (left) this.warn(`the handler has returned without waiting for \`${left.name.slice(0, 60)}\`; add \`await\``);
+    this.leavesChildren("has returned");
+  }
+
+  /** Reports the last child that a handler has not gathered. */
+  leavesChildren(ends: "has returned" | "restarts"): void {
     const [child, number] = [...this.children.values()].at(-1) ?? [];
-    const text = `the handler has returned without gathering \`${child?.name.slice(0, 60)}\`, which is cancelled if it is unfinished`;
-    if (number === seen) this.warn(text);
+    const text = `the handler ${ends} without gathering \`${child?.name.slice(0, 60)}\`, which is cancelled if it is unfinished`;
+    if (number === this.run.replay.root.seen) this.warn(text);
     else if (child) this.note(text);
   }
 

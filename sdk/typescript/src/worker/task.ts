@@ -311,7 +311,7 @@ export class Task<Body = Payload> extends Held<Body> {
     return this.run.current.key;
   }
 
-  /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. */
+  /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled. */
   restart(body?: Payload): Promise<never> {
     const missed = leftInDoubt(this.run.replay.root)?.name.slice(0, 60);
     const doubted = missed && (body === undefined || !isNewRound(this.body, body)) ? missed : undefined;
@@ -319,6 +319,7 @@ export class Task<Body = Payload> extends Held<Body> {
     if (doubted && this.terms.strict) return this.run.fail(new FatalError(text));
     if (doubted) this.run.checks.note(text);
     else if (missed) this.run.checks.noteLostAnswers();
+    this.run.checks.leavesChildren("restarts");
     return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));
   }
 

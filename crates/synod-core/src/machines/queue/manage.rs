@@ -69,9 +69,9 @@ impl Queues {
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
         let mut reply =
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
-        let mut spared = Vec::new();
+        let (mut spared, families) = (Vec::new(), self.families(&cancel.tasks, cx.settings.rules()));
         for &task in &cancel.tasks {
-            self.note_named(cx, task, cancel.selected_by);
+            self.note_named(cx, task, cancel.selected_by, &families);
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
                 let is_dead = row.state == State::Dead;

@@ -15,7 +15,7 @@ use doubles::take_out_doubles;
 use serde_json::{Value, json};
 use skips::{being_cancelled, take_out_repeats};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_client::steps::{OWES_COMPENSATION, OWN_ERROR, REPLACED};
+use synod_client::steps::{IN_DOUBT, OWES_COMPENSATION, OWN_ERROR, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -139,6 +139,10 @@ pub async fn note_ended(space: &synod_client::Space, reply: &Value) {
         } else if because.contains(REPLACED) {
             show::note(format!(
                 "task {task} was replaced, and this cancel does not reach the new task; find that with `synod queue tree`, or cancel by a label"
+            ));
+        } else if because.contains(IN_DOUBT) {
+            show::note(format!(
+                "a failed step of task {task} may have had its effect, which this cancel does not undo; see `synod queue why {task}`"
             ));
         }
     }

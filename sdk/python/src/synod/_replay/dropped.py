@@ -61,7 +61,12 @@ class Dropped:
             (one for one in root.calls.copy() if one.work and one.seen == root.seen and one.key.name[0] != "("), None
         ):
             run.warn(f"the function has returned without waiting for `{step.key.name:.60}`; await it")
+        self.check_children("has returned")
+
+    def check_children(self, ends: str) -> None:
+        """Report the last child that the function has not gathered, when it returns or restarts."""
+        run = self._run
         for call, number in [*self.children.values()][-1:]:
             what = f"`{call.key.name:.60}`, which is cancelled if it is unfinished"
-            text = f"the function has returned without gathering {what}"
-            run.warn(text) if number == root.seen else run._note(text)
+            text = f"the function {ends} without gathering {what}"
+            run.warn(text) if number == run.replay.root.seen else run._note(text)

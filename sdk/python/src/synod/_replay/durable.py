@@ -279,10 +279,11 @@ class Steps(_Calls):
     def restart(self, body: Any = _SAME) -> NoReturn:
         """End the function, and let the task begin again without its steps and children, perhaps with a new body.
 
-        It keeps its number, unread signals, exclusive key and budget.
+        It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled.
         """
         run = self._own._run
         loops.check_restart(run, self._own.body if body is _SAME else body)
+        run.dropped.check_children("restarts")
         run.check()
         run.last_words.append(
             run.command("restart", **({} if body is _SAME else encoded({"body": sendable(body, "body")})))

@@ -10,6 +10,9 @@ use crate::refusal::{self, Reason};
 use crate::rules::Rules;
 use synod_values::steps::{LOST_ANSWER, REOPENED};
 
+/// Begins the warning about the last restart that has cancelled children.
+const CUT_OFF: &str = "a restart has cancelled unfinished children";
+
 impl Queues {
     /// Prepares the steps of a task that is retried: a reopened child is retried by its next spawn.
     pub(in super::super) fn retry_run(&mut self, task: Serial, rules: Rules) -> Result<(), Refusal> {
@@ -276,8 +279,13 @@ impl Queues {
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return State::Cancelled;
         }
-        let mut doubts = self.course(task).warnings;
-        doubts.retain(|it| it.contains(LOST_ANSWER) && cx.settings.rules().keeps_doubts());
+        let (rules, mut doubts) = (cx.settings.rules(), self.course(task).warnings);
+        let cut_off = self.cut_off_children(task).filter(|_| rules.warns_of_restarts());
+        doubts.retain(|it| {
+            it.contains(LOST_ANSWER) && rules.keeps_doubts()
+                || it.starts_with(CUT_OFF) && rules.warns_of_restarts() && cut_off.is_none()
+        });
+        doubts.extend(cut_off.map(Into::into));
         self.forget_from(cx, task, 1, "its parent has restarted", out);
         doubts.iter().for_each(|it| self.warn(task, it));
         self.forget_transcript(task);
@@ -287,6 +295,17 @@ impl Queues {
         }
         self.put_back(task, cx.now(), out);
         self.tables.tasks.get(task).map_or(State::Ready, |row| row.state)
+    }
+
+    /// The warning for a restart that cancels children.
+    fn cut_off_children(&self, task: Serial) -> Option<String> {
+        let children = self.tables.children.under(task).map(|(_, child)| child);
+        let mut children = children.filter(|child| !self.is_cancelling(*child));
+        let first = children.next()?;
+        Some(format!(
+            "{CUT_OFF} (tasks: {}, the first is {first}); gather children before a restart, or push tasks that must outlast it",
+            children.count() + 1
+        ))
     }
 
     /// Forgets the steps from this number on, with their children, keys and output.

@@ -3,6 +3,7 @@
 use super::super::*;
 use super::outdated::examples;
 use crate::refusal::conflict;
+use synod_values::steps::IN_DOUBT;
 
 /// How many descendants one check looks at.
 const LOOKS_MAX: usize = 10_000;
@@ -44,7 +45,7 @@ impl Queues {
     pub(super) fn check_doubts(&self, task: Serial, first: u32) -> Result<(), Refusal> {
         let Some((owner, names)) = self.doubts_from(task, first).next() else { return Ok(()) };
         Err(conflict(format!(
-            "in task {owner}, {names} may have lost only the answer, and would get a new idempotency key; check whether that had its effect, undo it if so, and add `--force`"
+            "in task {owner}, {names} {IN_DOUBT}, and would get a new idempotency key; check whether that had its effect, undo it if so, and add `--force`"
         )))
     }
 
@@ -53,7 +54,7 @@ impl Queues {
         let is_told = |owner: Serial| owner == task && self.state_of(task) == Some(State::Done);
         for (owner, names) in self.doubts_from(task, 0).filter(|it| !is_told(it.0)).take(NAMED_MAX) {
             let place = if owner == task { String::new() } else { format!("in task {owner}, below it, ") };
-            say(format!("{place}{names} may have lost only the answer; check whether that had its effect"));
+            say(format!("{place}{names} {IN_DOUBT}; check whether that had its effect"));
         }
     }
 }

@@ -179,7 +179,7 @@ impl Queues {
         let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
         let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
         failures.retain(|failure| !failure.is_followed || !how.is_strict && failure.is_in(&escaped));
-        self.spare_withdrawn(task, &mut failures);
+        self.spare_withdrawn(task, &mut failures, rules);
         failures
     }
 
@@ -194,7 +194,7 @@ impl Queues {
             let rest = if is_cut { self.rest_of_batches(task, &failures, &escaped) } else { Vec::new() };
             let escaped = with_causes(&failures, escaped.into_iter().chain(rest));
             failures.retain(|failure| failure.is_in(&escaped));
-            self.spare_withdrawn(task, &mut failures);
+            self.spare_withdrawn(task, &mut failures, rules);
             self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
@@ -203,7 +203,7 @@ impl Queues {
         self.with_course(task, |course| course.has_given_up = false);
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
             let mut failures = self.failures(task, "", false, rules);
-            self.spare_withdrawn(task, &mut failures);
+            self.spare_withdrawn(task, &mut failures, rules);
             self.spare_replaced(task, &mut failures, None);
             self.reopen_all(task, &failures);
         }
@@ -334,7 +334,7 @@ impl Queues {
         if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {
             return Sequel::Fatal;
         }
-        self.spare_withdrawn(task, &mut failures);
+        self.spare_withdrawn(task, &mut failures, rules);
         let spares = !is_explained && self.spare_replaced(task, &mut failures, Some(fail));
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
             self.note_needs_force(task, stays);

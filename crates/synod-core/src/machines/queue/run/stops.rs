@@ -13,7 +13,7 @@ use super::refunds::GENERATIONS_MAX;
 use crate::machines::Matter;
 use crate::rules::Rules;
 use std::collections::BTreeSet;
-use std::iter::once;
+use std::iter::successors;
 use synod_values::steps::{DROPPED, REFUND, STOPPED, UNAPPROVED};
 
 /// How many filters `why` names.
@@ -101,15 +101,28 @@ impl Queues {
 
     /// The stops that count for a dead or cancelled task: its own, and those of the children that its retry would continue.
     ///
-    /// A cancelled one also shares those of all tasks that have led to it. A dead one may be a refund, so only those of parents which are no sagas.
+    /// A cancelled one also shares those of all tasks that have led to it. A dead one shares none of a saga whose refund it may be.
     fn stops_around(&self, task: Serial, rules: Rules) -> Vec<(Serial, Option<&str>)> {
         let line: Vec<_> = match self.state_of(task) == Some(State::Dead) {
-            true => once(task).chain(self.owners_of(task).take_while(|it| !self.is_saga(*it))).collect(),
+            true => successors(Some(task), |child| self.sharing_parent(*child, rules)).collect(),
             false => self.with_ancestors(task).take(GENERATIONS_MAX).collect(),
         };
         let above = line.into_iter().filter_map(|it| Some((it, self.stop_of(it)?)));
         let below = self.continued_below(task, rules).into_iter();
         above.chain(below.filter_map(|it| Some((it, self.stop_of_child(it)?)))).collect()
+    }
+
+    /// The parent of a task, unless it is a saga that may have spawned it to compensate, or has yet to do so.
+    fn sharing_parent(&self, child: Serial, rules: Rules) -> Option<Serial> {
+        let &Owner { parent, step, .. } = self.tables.owners.get(child)?;
+        let is_over = || {
+            rules.follows_withdrawals()
+                && self.has_failed(parent)
+                && !self.has_given_up(parent)
+                && self.undoing_since(parent).is_none()
+                && self.opened(parent).recorded_cancel(parent).is_none_or(|cancel| step < cancel)
+        };
+        (!self.is_saga(parent) || is_over()).then_some(parent)
     }
 
     fn is_dead_refund(&self, task: Serial) -> bool {

@@ -1,21 +1,43 @@
 //! Children that were cancelled by themselves, such as one order of a batch whose customer has withdrawn it.
 //!
 //! A retry of the parent continues such children only if nothing else has ended the parent.
+//! A child that has died of only such children counts as one of them.
 //! A cancel that comes after that retry wins, although the parent continues its children only when a worker replays it.
 
 use super::super::*;
 use super::reopen::{Failure, with_causes};
 use super::stops::Canceller;
 use crate::rules::Rules;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How many descendants one `why` or cancel looks at.
 const LOOKS_MAX: usize = 10_000;
 
+/// The failures of a task that come from withdrawals.
+struct Withdrawals {
+    /// The withdrawn child or descendant, by the number of the step.
+    tasks: BTreeMap<u32, Serial>,
+    /// Whether something else has ended the task, so that its retry leaves them alone.
+    are_spared: bool,
+}
+
+impl Withdrawals {
+    fn spare(&self, failures: &mut Vec<Failure>) {
+        failures.retain(|it| !(self.are_spared && self.tasks.contains_key(&it.number)));
+    }
+}
+
 impl Queues {
     /// Before a cancel that names this task. A parent that cancels its own children wants them back in a retry.
     ///
-    /// So does an operator whose filter has stopped the parent too.
-    pub(in super::super) fn note_named(&mut self, cx: &Context<'_>, task: Serial, filter: Option<&str>) {
+    /// So does an operator whose filter has stopped the parent too, or who names one of these whole `families`.
+    pub(in super::super) fn note_named(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        filter: Option<&str>,
+        families: &BTreeSet<Serial>,
+    ) {
         let rules = cx.settings.rules();
         let is_own = self.is_own_child(cx, task);
         let by = if is_own { Canceller::Parent } else { Canceller::Other };
@@ -30,12 +52,26 @@ impl Queues {
             }
         } else if let Some((parent, _)) = self.spawn_of(task)
             && filter.is_none_or(|filter| !self.has_met(parent, filter))
+            && !families.contains(&parent)
         {
             self.note_withdrawn(task);
             if self.awaits_continuation(task) {
                 self.with_extra(task, |extra| extra.outlasts_retry = true);
             }
         }
+    }
+
+    /// The parents that a cancel names together with all their open children. Release 0.3 stops a queue in that way.
+    pub(in super::super) fn families(&self, tasks: &[Serial], rules: Rules) -> BTreeSet<Serial> {
+        if !rules.follows_withdrawals() || tasks.len() == 1 {
+            return BTreeSet::new();
+        }
+        let named: BTreeSet<_> = tasks.iter().copied().collect();
+        let is_meant =
+            |child| named.contains(&child) || self.state_of(child).is_none_or(|it| it == State::Done);
+        let is_whole =
+            |parent: &Serial| self.tables.spawned.under(*parent).all(|(_, child, _)| is_meant(child));
+        named.iter().copied().filter(is_whole).collect()
     }
 
     /// Whether the caller holds the parent of this task.
@@ -155,30 +191,62 @@ impl Queues {
         }
     }
 
-    fn withdrawn_child(&self, task: Serial, failure: &Failure) -> Option<Serial> {
-        let details = self.tables.steps.get(&(task, failure.number))?.details.as_ref()?;
-        details.child.filter(|_| details.is_withdrawn)
+    /// The withdrawals behind these failures of a task, whose steps are in `opened`.
+    fn withdrawals(&self, task: Serial, opened: &Queues, failures: &[Failure], rules: Rules) -> Withdrawals {
+        let behind = |failure: &Failure| {
+            let details = opened.tables.steps.get(&(task, failure.number))?.details.as_ref()?;
+            let child = details.child?;
+            let found = if details.is_withdrawn { child } else { self.fatal_withdrawal(child, rules)? };
+            Some((failure.number, found))
+        };
+        let mut found =
+            Withdrawals { tasks: failures.iter().filter_map(behind).collect(), are_spared: false };
+        if found.tasks.is_empty() {
+            return found;
+        }
+        let course = self.course(task);
+        let escaped = with_causes(failures, course.escaped.iter().copied());
+        let mut others = failures.iter().filter(|it| !found.tasks.contains_key(&it.number));
+        found.are_spared = if rules.follows_withdrawals() && self.state_of(task) == Some(State::Cancelled) {
+            true
+        } else if escaped.is_empty() {
+            // An error of the program itself does not say which failures it means, and release 0.3 has repeated all.
+            let is_child =
+                |it: &Failure| opened.tables.steps.get(&(task, it.number)).and_then(StepRow::child).is_some();
+            (course.is_strict || !course.has_failed) && others.any(is_child)
+        } else {
+            let is_cause = |it: &Failure| it.is_in(&escaped) && it.causes.is_empty();
+            others.any(is_cause) || !failures.iter().any(is_cause)
+        };
+        found
+    }
+
+    /// The withdrawn descendant that the retry of a dead task would continue, because it has died of nothing else.
+    fn fatal_withdrawal(&self, task: Serial, rules: Rules) -> Option<Serial> {
+        let is_dead = self.state_of(task) == Some(State::Dead);
+        if !(rules.follows_withdrawals() && is_dead && self.is_parent(task))
+            || self.undoing_since(task).is_some()
+        {
+            return None;
+        }
+        let (numbers, withdrawn) = self.continued_steps(task, &self.opened(task), rules);
+        numbers.iter().find_map(|number| withdrawn.tasks.get(number).copied())
     }
 
     /// Leaves them out of the failures to reopen, if the task has ended for another reason.
-    pub(super) fn spare_withdrawn(&self, task: Serial, failures: &mut Vec<Failure>) {
-        let is_withdrawn = |it: &Failure| self.withdrawn_child(task, it).is_some();
-        if failures.iter().any(is_withdrawn) && self.has_other_reason(task, &self.course(task), failures) {
-            failures.retain(|it| !is_withdrawn(it));
-        }
+    pub(super) fn spare_withdrawn(&self, task: Serial, failures: &mut Vec<Failure>, rules: Rules) {
+        self.withdrawals(task, self, failures, rules).spare(failures);
     }
 
-    fn has_other_reason(&self, task: Serial, course: &Course, failures: &[Failure]) -> bool {
-        let escaped = with_causes(failures, course.escaped.iter().copied());
-        let mut others = failures.iter().filter(|it| self.withdrawn_child(task, it).is_none());
-        if escaped.is_empty() {
-            // An error of the program itself does not say which failures it means, and release 0.3 has repeated all.
-            let is_child =
-                |it: &Failure| self.tables.steps.get(&(task, it.number)).and_then(StepRow::child).is_some();
-            return (course.is_strict || !course.has_failed) && others.any(is_child);
-        }
-        let is_cause = |it: &Failure| it.is_in(&escaped) && it.causes.is_empty();
-        others.any(is_cause) || !failures.iter().any(is_cause)
+    /// The numbers of the failures that a plain retry of an ended task would reopen.
+    fn continued_steps(&self, task: Serial, opened: &Queues, rules: Rules) -> (Vec<u32>, Withdrawals) {
+        let course = self.course(task);
+        let mut failures = opened.failures(task, "", course.is_strict, rules);
+        let escaped = with_causes(&failures, course.escaped.iter().copied());
+        let withdrawn = self.withdrawals(task, opened, &failures, rules);
+        withdrawn.spare(&mut failures);
+        failures.retain(|it| !it.is_followed || it.is_in(&escaped));
+        (failures.iter().map(|it| it.number).collect(), withdrawn)
     }
 
     /// The descendants that a plain retry of an ended task would continue.
@@ -187,15 +255,8 @@ impl Queues {
         let (mut left, mut found) = (Vec::from_iter(Some(task).filter(is_parent)), Vec::new());
         for _ in 0..LOOKS_MAX {
             let Some(task) = left.pop() else { break };
-            let (course, opened) = (self.course(task), self.opened(task));
-            let mut failures = opened.failures(task, "", course.is_strict, rules);
-            let escaped = with_causes(&failures, course.escaped.iter().copied());
-            if opened.has_other_reason(task, &course, &failures) {
-                failures.retain(|it| opened.withdrawn_child(task, it).is_none());
-            }
-            failures.retain(|it| !it.is_followed || it.is_in(&escaped));
-            let numbers: Vec<_> = failures.iter().map(|it| it.number).collect();
-            let children = opened.revived_children(task, &numbers);
+            let opened = self.opened(task);
+            let children = opened.revived_children(task, &self.continued_steps(task, &opened, rules).0);
             left.extend(children.iter().copied().filter(is_parent));
             found.extend(children);
         }
@@ -204,13 +265,13 @@ impl Queues {
 
     /// The sentence for an ended task whose retry would not spare them.
     pub(super) fn why_withdrawn(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
-        let (course, opened) = (self.course(task), self.opened(task));
-        let failures = opened.failures(task, "", course.is_strict, rules);
-        let children: Vec<_> = failures.iter().filter_map(|it| opened.withdrawn_child(task, it)).collect();
-        if let Some(first) = children.first().filter(|_| !opened.has_other_reason(task, &course, &failures)) {
+        let opened = self.opened(task);
+        let failures = opened.failures(task, "", self.course(task).is_strict, rules);
+        let Withdrawals { tasks, are_spared } = self.withdrawals(task, &opened, &failures, rules);
+        if let Some(first) = tasks.values().next().filter(|_| !are_spared) {
             say(format!(
                 "a retry can continue its children that were cancelled by themselves (tasks: {}, the first is {first}); if their work must not happen, retry only its other children",
-                children.len()
+                tasks.len()
             ));
         }
     }
