@@ -398,7 +398,12 @@ impl Rules {
         self.0 >= 33
     }
 
-    /// A restart that cancels children leaves a warning.
+    /// A cancel or a deadline reaches the retried children of ended descendants, and a done parent remembers its cancel.
+    pub fn cancels_below_ended_tasks(self) -> bool {
+        self.0 >= 33
+    }
+
+    /// A restart that cancels children leaves a warning, and spares those that were retried after their steps had ended.
     pub fn warns_of_restarts(self) -> bool {
         self.0 >= 33
     }

@@ -181,6 +181,61 @@ def test_a_cancel_says_that_a_dead_task_may_have_paid(client: Client) -> None:
     assert "may have had its effect" in run(client, "queue", "cancel", task).stderr
 
 
+def customer(task: Task[Any]) -> None:
+    """A supervisor, its document, and a payment below that. A signal lets the supervisor restart."""
+    if task.body in ("dead", "done"):
+        task.gather([task.spawn("pay")], return_exceptions=task.body == "done")
+        return
+    if task.body:
+        task.gather([task.spawn("work", *task.body)], return_exceptions=True)
+    task.receive("go on")
+    task.restart(None)
+
+
+@pytest.mark.parametrize("end", ["dead", "done"])
+@pytest.mark.parametrize("whom", ["supervisor", "restarted supervisor", "document"])
+@pytest.mark.parametrize("retried", ["before", "after"])
+def test_a_cancel_holds_below_ended_tasks(client: Client, end: str, whom: str, retried: str) -> None:
+    top = client.queue.push("work", [end]).task
+    with working(client, customer):
+        pay = next(it for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == "pay").data[
+            "task"
+        ]
+        document = client.queue.show(pay).parent
+        kill(client, "pay")
+        assert ended(client, document).state == end
+        if whom == "restarted supervisor":
+            restart(client, top)
+    if retried == "before":
+        client.queue.retry([pay])
+    client.queue.cancel([document if whom == "document" else top])
+    if retried == "after":
+        assert client.queue.retry([pay], selected_by="").skipped == [pay]
+    assert states(client, "pay") == ["cancelled" if retried == "before" else "dead"]
+
+
+def restart(client: Client, top: int) -> None:
+    client.queue.signal(top, "go on")
+    waits = (it for it in client.events(after="0", event="queue.stepped") if it.data["name"] == "go on")
+    assert len(list(islice(waits, 2))) == 2
+
+
+def test_a_restart_spares_a_gathered_child_that_an_operator_has_retried(client: Client) -> None:
+    top = client.queue.push("work", ["dead"]).task
+    with working(client, customer):
+        pay = next(it for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == "pay").data[
+            "task"
+        ]
+        document = client.queue.show(pay).parent
+        kill(client, "pay")
+        next(it for it in client.events(after="0", event="queue.stepped") if it.data["name"] == "go on")
+        client.queue.retry([document])
+        restart(client, top)
+        with working(client, lambda _: None, "pay"):
+            assert ended(client, document).state == "done"
+    assert "a restart has cancelled" not in str(client.queue.why(top).because)
+
+
 def route_commands(client: Client, proxy: type[Proxy], monkeypatch: pytest.MonkeyPatch) -> None:
     port = proxy(urlsplit(client._node.url).port).server.getsockname()[1]
     monkeypatch.setenv("SYNOD_URL", f"http://127.0.0.1:{port}")

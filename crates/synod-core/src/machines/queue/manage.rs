@@ -71,11 +71,13 @@ impl Queues {
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
         let (mut spared, families) = (Vec::new(), self.families(&cancel.tasks, cx.settings.rules()));
         for &task in &cancel.tasks {
-            self.note_named(cx, task, cancel.selected_by, &families);
+            self.note_named(cx, task, cancel, &families);
+            if self.reaches_revived(cx, task, cancel.selected_by) {
+                spared.extend(self.cancel_revived(task, cx.now(), cx.settings, out));
+            }
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
                 let is_dead = row.state == State::Dead;
-                spared.extend(self.cancel_revived(cx, task, cancel, out));
                 if is_dead && !cancel.force && cancel.replaced_by.is_none() {
                     self.cancel_dead(cx, task, cancel);
                 }

@@ -32,6 +32,7 @@ mod question;
 mod redone;
 mod refunds;
 mod reopen;
+mod revived;
 mod rows;
 mod seal;
 mod show;

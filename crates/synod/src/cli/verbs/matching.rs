@@ -20,7 +20,11 @@ use synod_client::steps::{IN_DOUBT, OWES_COMPENSATION, OWN_ERROR, REPLACED};
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
     ("queue", "QUEUE", "Instead of numbers: all tasks of this queue"),
-    ("state", "STATE", "Only tasks in this state; a retry takes `dead` (the default) or `cancelled`"),
+    (
+        "state",
+        "STATE",
+        "Only tasks in this state. A retry takes `dead` or `cancelled`, and then takes back a cancel by the same filter; without it, dead tasks that no cancel has stopped",
+    ),
     ("since", "TIME", "Only tasks that were pushed at this time or later"),
     ("until", "TIME", "Only tasks that were pushed before this time"),
 ];
@@ -28,7 +32,7 @@ const FILTERS: [(&str, &str, &str); 5] = [
 const LIFE: [&str; 9] =
     ["parked", "waiting", "ready", "leased", "parked", "waiting", "ready", "dead", "cancelled"];
 const UNFINISHED: usize = 7;
-const BY_NAME: &str = "retry it with `--force`, by its number or with `--queue`";
+const BY_NAME: &str = "retry it by its number, with `--force` if that is refused";
 const BATCH: usize = 100;
 /// How often a cancel by label looks for tasks that were pushed while it ran.
 const ROUNDS_MAX: usize = 20;
@@ -277,6 +281,9 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             true => {
                 format!("no task that matches can be {done}; see `synod queue list` with the same filters")
             }
+            false if state.is_none() => format!(
+                "retried no task, and {skipped}; `--state dead` takes back a cancel by the same filter; if the work of another one is still needed, {BY_NAME}"
+            ),
             false => format!("retried no task, and {skipped}; if the work of one is still needed, {BY_NAME}"),
         }));
     }

@@ -280,7 +280,7 @@ impl Queues {
             return State::Cancelled;
         }
         let (rules, mut doubts) = (cx.settings.rules(), self.course(task).warnings);
-        let cut_off = self.cut_off_children(task).filter(|_| rules.warns_of_restarts());
+        let cut_off = rules.warns_of_restarts().then(|| self.settle_for_restart(task)).flatten();
         doubts.retain(|it| {
             it.contains(LOST_ANSWER) && rules.keeps_doubts()
                 || it.starts_with(CUT_OFF) && rules.warns_of_restarts() && cut_off.is_none()
@@ -297,14 +297,18 @@ impl Queues {
         self.tables.tasks.get(task).map_or(State::Ready, |row| row.state)
     }
 
-    /// The warning for a restart that cancels children.
-    fn cut_off_children(&self, task: Serial) -> Option<String> {
-        let children = self.tables.children.under(task).map(|(_, child)| child);
-        let mut children = children.filter(|child| !self.is_cancelling(*child));
-        let first = children.next()?;
+    /// Lets the children go on that an operator has retried since they were gathered, and returns the warning about the others.
+    fn settle_for_restart(&mut self, task: Serial) -> Option<String> {
+        let goes_on = |child: &Serial| self.is_unfinished(*child) && !self.is_cancelling(*child);
+        let children = self.steps_after(task, 0);
+        let children =
+            children.filter_map(|(number, row)| Some((number, row.child().filter(goes_on)?, row.is_open())));
+        let (cut_off, retried): (Vec<_>, Vec<_>) = children.partition(|(.., is_open)| *is_open);
+        retried.into_iter().for_each(|(number, ..)| self.delete_step(task, number));
+        let (_, first, _) = cut_off.first()?;
         Some(format!(
             "{CUT_OFF} (tasks: {}, the first is {first}); gather children before a restart, or push tasks that must outlast it",
-            children.count() + 1
+            cut_off.len()
         ))
     }
 

@@ -406,6 +406,7 @@ impl Queues {
         }
         self.tables.deadlines.del(task);
         self.note_canceller(task, Canceller::Other, settings.rules());
+        self.cancel_revived(task, now, settings, out);
         let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
         if !self.cancel_tree(task, Some(reason), now, settings, out) && !is_leased {
             self.note_cancel(task, reason, now, out);

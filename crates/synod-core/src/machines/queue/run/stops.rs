@@ -30,7 +30,9 @@ pub(super) enum Canceller<'f> {
 impl Queues {
     /// At a cancel, also of a task that has ended already.
     pub(super) fn note_canceller(&mut self, task: Serial, by: Canceller<'_>, rules: Rules) {
-        let is_open = self.state_of(task).is_some_and(|state| state != State::Done);
+        // The failed children of a done task can still be retried.
+        let is_open = self.state_of(task).is_some_and(|state| state != State::Done)
+            || rules.cancels_below_ended_tasks() && self.is_parent(task);
         let needs_yes = || self.matter(task) == Some(Matter::Task) || self.is_or_was_held(task);
         let remembers = rules.remembers_all_cancels() || self.has_labels(task) || needs_yes();
         if rules.tells_cancels_apart() && is_open && remembers {
@@ -117,7 +119,7 @@ impl Queues {
         let &Owner { parent, step, .. } = self.tables.owners.get(child)?;
         let is_over = || {
             rules.follows_withdrawals()
-                && self.has_failed(parent)
+                && !self.is_unfinished(parent)
                 && !self.has_given_up(parent)
                 && self.undoing_since(parent).is_none()
                 && self.opened(parent).recorded_cancel(parent).is_none_or(|cancel| step < cancel)

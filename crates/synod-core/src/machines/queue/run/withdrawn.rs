@@ -35,14 +35,19 @@ impl Queues {
         &mut self,
         cx: &Context<'_>,
         task: Serial,
-        filter: Option<&str>,
+        cancel: &Cancel<'_>,
         families: &BTreeSet<Serial>,
     ) {
-        let rules = cx.settings.rules();
+        let (rules, filter) = (cx.settings.rules(), cancel.selected_by);
         let is_own = self.is_own_child(cx, task);
         let by = if is_own { Canceller::Parent } else { Canceller::Other };
         self.note_canceller(task, filter.map_or(by, Canceller::Filter), rules);
-        if is_own || self.state_of(task) == Some(State::Done) {
+        // This only cuts a compensation short, and the retry of the parent asks about that.
+        let hurries = rules.follows_withdrawals()
+            && cancel.force
+            && self.is_unfinished(task)
+            && self.cancel_step(task).is_some();
+        if is_own || hurries || self.state_of(task) == Some(State::Done) {
             return;
         }
         if !rules.remembers_all_cancels() {
@@ -115,43 +120,11 @@ impl Queues {
         }
     }
 
-    /// At the cancel of a dead or cancelled task: cancels the descendants that were retried without it.
-    ///
-    /// Returns those of sagas instead, because they may be refunds.
-    pub(in super::super) fn cancel_revived(
-        &mut self,
-        cx: &Context<'_>,
-        task: Serial,
-        cancel: &Cancel<'_>,
-        out: &mut Out,
-    ) -> Vec<Serial> {
-        // A filter names them itself.
-        if !cx.settings.rules().remembers_all_cancels() || cancel.selected_by.is_some() || cx.is_outsider {
-            return Vec::new();
-        }
-        let is_above = |it: &Serial| self.is_parent(*it) && self.has_failed(*it);
-        let (mut left, mut revived) = (Vec::from_iter(Some(task).filter(is_above)), Vec::new());
-        for _ in 0..LOOKS_MAX {
-            let Some(parent) = left.pop() else { break };
-            revived.extend(self.tables.children.under(parent).map(|(_, child)| child));
-            left.extend(self.tables.spawned.under(parent).map(|(_, child, _)| child).filter(is_above));
-        }
-        revived.retain(|child| self.doomed_by(*child).is_none() && !self.is_cancelling(*child));
-        let is_of_saga =
-            |child: &Serial| self.owners_of(*child).take_while(|it| *it >= task).any(|it| self.is_saga(it));
-        let (spared, revived): (Vec<_>, Vec<_>) = revived.into_iter().partition(is_of_saga);
-        let reason = format!("task {task}, above it, was cancelled");
-        for child in revived {
-            self.cancel_tree(child, Some(&reason), cx.now(), cx.settings, out);
-        }
-        spared
-    }
-
     pub(super) fn has_failed(&self, task: Serial) -> bool {
         matches!(self.state_of(task), Some(State::Dead | State::Cancelled))
     }
 
-    fn is_parent(&self, task: Serial) -> bool {
+    pub(super) fn is_parent(&self, task: Serial) -> bool {
         self.tables.spawned.first_under(task).is_some()
     }
 

@@ -24,9 +24,9 @@ pub async fn take_out_repeats(
         } else if said([DROPPED, UNAPPROVED]).is_some() || is_stopped(&because) {
             dropped.push(task);
         } else if let Some(what) = said([PASSED, DELETED]).filter(|_| !force) {
-            refused.push(format!(
-                "task {task}: its parent {what}; unless that has made up for it, add `--force`"
-            ));
+            // With `--queue`, `--force` would also revive withdrawn tasks.
+            let cure = if matches.word("queue").is_some() { BY_NAME } else { "add `--force`" };
+            refused.push(format!("task {task}: its parent {what}; unless that has made up for it, {cure}"));
         } else {
             found.insert(task, it);
         }
