@@ -39,9 +39,14 @@ struct Order {
 impl Order {
     /// A worker replays the parent up to its spawn, and returns the child.
     fn spawn(&self) -> Value {
+        self.replay().0
+    }
+
+    /// The same, with the fence of the parent.
+    fn replay(&self) -> (Value, Value) {
         let fence = tasks(&self.house, "claim orders --lease-ms 1h --as heron")[0]["fence"].take();
         let step = format!("--step pay --parent {} --fence {fence} --as heron", self.parent);
-        self.house.ask(&format!("queue push pay 1 {step}"))["task"].take()
+        (self.house.ask(&format!("queue push pay 1 {step}"))["task"].take(), fence)
     }
 
     /// The number and fence of the child, if it may run.
@@ -91,9 +96,13 @@ fn the_same_child_goes_on(stage: Stage, way: Way) {
         Way::ByAnAgent => tasks(house, &format!("retry {parent} --as heron")),
         Way::ByNumber | Way::Unprotected => tasks(house, &format!("retry {parent}")),
     };
-    if is_filtered && stage == Stage::Refused {
-        assert_eq!(house.ask(&format!("queue show {parent}"))["state"], "cancelled", "{case}");
-        tasks(house, &format!("retry {parent}"));
+    // The no outlasts the stop. Only the retry of a parent that has died of it asks again.
+    if stage == Stage::Refused {
+        let (same, fence) = order.replay();
+        let state = house.ask(&format!("queue show {child}"))["state"].take();
+        assert_eq!((&same, state), (&child, json!("cancelled")), "{case}");
+        house.ask(&format!("queue fail {parent} {fence} --fatal --as heron"));
+        tasks(house, &format!("retry {parent}{}", if way == Way::ByAnAgent { " --as heron" } else { "" }));
     }
     assert_eq!(order.spawn(), child, "{case}");
     if stage == Stage::Refused {
