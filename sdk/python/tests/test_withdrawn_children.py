@@ -86,7 +86,7 @@ def test_a_retried_child_of_forgotten_steps_ends_with_its_parent(client: Client,
         if task.body == "first":
             task.gather([task.spawn("pay", name="pay")], return_exceptions=how == "restart")
             task.restart("second")
-        task.sleep("idle", 3600)
+        task.receive("idle")
 
     top = client.queue.push("work", "first").task
     with working(client, supervisor):
