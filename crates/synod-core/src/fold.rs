@@ -366,7 +366,7 @@ impl Fold {
         [parked, self.machines.due()].into_iter().flatten().min()
     }
 
-    /// The earliest deadline that must not be delayed to share an entry with others: a scheduled run.
+    /// The earliest deadline that must not be delayed to share an entry with others: a scheduled run, or the end of a sleep.
     pub fn appointed(&self) -> Option<Millis> {
         self.machines.appointed()
     }

@@ -405,6 +405,10 @@ impl Hooks for Queues {
         all.into_iter().filter_map(Timers::due).chain(orphans).min()
     }
 
+    fn appointed(&self) -> Option<Millis> {
+        self.tables.timers.due()
+    }
+
     fn unpark(&mut self, ticket: Index, why: Unpark, out: &mut Out) {
         if self.tables.processes.has(Serial(ticket.0)) {
             return self.end_attendance(ticket, why, out);

@@ -176,6 +176,18 @@ fn an_idle_node_runs_schedules_on_time() {
 }
 
 #[test]
+fn an_idle_node_ends_delays_on_time() {
+    let clock = Arc::new(Driven::at(1_000_000));
+    let bed = Bed::with(|config| config.source = clock.clone());
+    for step in 1..=50 {
+        bed.say("heron", "queue.push", r#"{"queue":"q","delay_ms":10}"#);
+        clock.advance(10);
+        bed.node().knock();
+        assert_eq!(bed.number("queue.stats", r#"{"queue":"q"}"#, "ready"), step);
+    }
+}
+
+#[test]
 fn a_run_waits_for_disk_space_with_few_retries() {
     let clock = Arc::new(Driven::at(1_000_000));
     let bed = Bed::with(|config| config.source = clock.clone());
