@@ -227,7 +227,8 @@ impl Run {
 
     /// Ends the function, and lets the task begin again without its steps and children, perhaps with a new body.
     ///
-    /// It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled.
+    /// It keeps its number, unread signals, exclusive key and budget.
+    /// Unfinished children are cancelled, except gathered ones that an operator has retried.
     pub async fn restart<T>(&self, body: Option<Value>) -> T {
         self.check_restart(body.as_ref()).await;
         self.change(|state| _ = state.ending.get_or_insert(Ending::Restart(body)));

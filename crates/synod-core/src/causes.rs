@@ -25,6 +25,8 @@ pub(crate) struct Causes {
     pub ended: Vec<Origin>,
     /// Those of these tasks that it finishes although they were cancelled; what they lead to is cancelled too.
     pub cancelled: Vec<Serial>,
+    /// Whether the transaction does more than to finish and claim tasks.
+    pub has_follow_ups: bool,
     /// The task whose program has sent the request, if that names one.
     pub named: Option<Serial>,
     /// Whether the task that has fired the schedule may repeat what it has done before a restore.

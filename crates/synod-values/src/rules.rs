@@ -9,7 +9,7 @@
 //! Only this module compares versions: code that depends on the version calls one of the methods below, through `Settings::rules`.
 
 /// The newest version that this build supports.
-pub const NEWEST: u16 = 33;
+pub const NEWEST: u16 = 34;
 
 /// The rules of one version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -406,5 +406,26 @@ impl Rules {
     /// A restart that cancels children leaves a warning, and spares those that were retried after their steps had ended.
     pub fn warns_of_restarts(self) -> bool {
         self.0 >= 33
+    }
+
+    /// A task whose last call is a sleep of no length gets a cancel that has come between that and its finish.
+    pub fn repeats_last_pauses(self) -> bool {
+        self.0 >= 34
+    }
+
+    /// Several cancels that name a plain parent and all its children withdraw none of them.
+    pub fn resumes_plain_families(self) -> bool {
+        self.0 >= 34
+    }
+
+    /// A retry names the descendants that were retried alone, and that it leaves cancelled.
+    /// A purge and a person's no reach such tasks too, and they and a deadline warn of those that they spare.
+    pub fn follows_lone_retries(self) -> bool {
+        self.0 >= 34
+    }
+
+    /// A task with steps uses no attempts while a person is asked whether it may lead to more tasks.
+    pub fn waits_for_more_descendants(self) -> bool {
+        self.0 >= 34
     }
 }

@@ -323,9 +323,9 @@ class Shipments:
         with working(self.client, self.saga, "sagas", **SAGA), working(self.client, self.pay, "pay", **SAGA):
             yield
 
-    def start(self) -> list[int]:
+    def start(self, *labels: str) -> list[int]:
         """Return the batch and its sagas, before these have begun."""
-        top = self.client.queue.push("work").task
+        top = self.client.queue.push("work", labels=labels).task
         with working(self.client, self.week, strict=True):
             happens(self.client, "suspended", top)
         return [top, *(it.task for it in self.client.queue.list(queue="sagas"))]
@@ -387,6 +387,30 @@ def test_a_withdrawn_child_stays_cancelled_after_its_late_refund(client: Client)
         client.queue.retry([top])
         with working(client, shipments.week, strict=True):
             assert (ended(client, top).result, shipments.paid) == ([True, False], ["b"])
+
+
+def test_a_stopped_batch_goes_on_when_its_dead_sagas_have_compensated(client: Client) -> None:
+    shipments = Shipments(client)
+    top, a, b = shipments.start("order=1")
+    shipments.is_down = True
+    with shipments.workers():
+        assert [ended(client, saga).state for saga in (a, b)] == ["dead"] * 2
+    shipments.is_down = False
+    client.queue.cancel([top], selected_by="order=1")
+    cancel(client)
+    with shipments.workers(), working(client, shipments.week, strict=True):
+        retry(client, "--state", "dead").check_returncode()
+        assert ([ended(client, saga).state for saga in (a, b)], shipments.paid) == (["cancelled"] * 2, [])
+        retry(client, "--state", "cancelled", "--children", "replace")
+        assert (ended(client, top).result, sorted(shipments.paid)) == ([False, False], ["a", "b"])
+
+
+def test_a_retry_says_how_to_take_back_the_cancel_of_a_dead_task(client: Client) -> None:
+    client.queue.push("pay", labels=["order=1"])
+    kill(client, "pay")
+    run(client, "queue", "cancel", "--label", "order=1")
+    assert "`--state dead` takes back a cancel by the same filter" in retry(client).stderr
+    assert (retry(client, "--state", "dead").returncode, states(client, "pay")) == (0, ["ready"])
 
 
 def test_a_purge_does_not_count_the_children_that_it_keeps(client: Client) -> None:

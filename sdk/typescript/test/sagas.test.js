@@ -290,3 +290,23 @@ test("a handler may use the helper whose step has got the cancel", async (contex
   working(context, synod, order, SAGA);
   assert.deepEqual([(await ended(synod, (await synod.queue.push("work")).task)).state, books], ["cancelled", ["refund"]]);
 });
+
+test("a cancel between the last pause and the end is refunded", async (context) => {
+  const { synod } = connect();
+  /** @type {Handler} */
+  const order = async (task) => {
+    try {
+      await task.sleep("end", 0);
+    } catch (error) {
+      await task.step("refund", () => refunded.push(task.id));
+      throw error;
+    }
+    await synod.queue.cancel([task.id]);
+  };
+  /** @type {number[]} */
+  const refunded = [];
+  const tasks = await Promise.all([1, 2, 3, 4].map(async () => (await synod.queue.push("work")).task));
+  working(context, synod, order, { ...SAGA, concurrency: 4 });
+  for (const task of tasks) assert.equal((await ended(synod, task)).state, "cancelled");
+  assert.deepEqual([new Set(refunded), refunded.length], [new Set(tasks), 4]);
+});

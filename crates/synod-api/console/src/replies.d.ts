@@ -477,6 +477,7 @@ export interface QueueRetryReply {
   tasks: number[];
   kept: number[];
   skipped: number[];
+  left: number[];
 }
 
 export interface QueuePauseHow {

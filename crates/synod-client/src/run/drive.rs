@@ -32,7 +32,7 @@ pub enum Ran {
     Done,
     /// The attempt has failed.
     Failed(Failure),
-    /// The task waits for a time, a signal, children, a person or a budget. A later claim continues it.
+    /// The task waits for a time, a signal, children, a person or a budget, or has yet to get its cancel. A later claim continues it.
     Suspended,
     /// The lease was lost, for this reason.
     Lost(String),
@@ -129,11 +129,11 @@ impl Queues<'_> {
         }
         let reported = match ended {
             Err(ran) => return Ok(ran),
-            Ok(Ok(result)) => match run.space.queue().finish(task, run.task.fence, &result).await {
+            Ok(Ok(result)) => match run.finish(result).await {
                 Err(error @ Error::Refused(_)) if !error.is("stale") => {
                     run.fail(Failure::of_node(error)).await
                 }
-                finished => finished.map(|()| Ran::Done),
+                finished => finished,
             },
             Ok(Err(failure)) => run.fail(failure).await,
         };
@@ -162,6 +162,12 @@ impl Queues<'_> {
 }
 
 impl Run {
+    async fn finish(&self, result: serde_json::Value) -> Result<Ran, Error> {
+        let (task, fence) = (self.task.task, self.task.fence);
+        let finish = queue::Finish { task, fence, result: Some(result), ..Default::default() };
+        Ok(if self.space.send(&finish).await?.state == "ready" { Ran::Suspended } else { Ran::Done })
+    }
+
     async fn fail(&self, failure: Failure) -> Result<Ran, Error> {
         let rejection = failure.reason.strip_prefix(super::REJECTED).filter(|_| failure.is_fatal);
         let reason = rejection.unwrap_or(&failure.reason);

@@ -25,6 +25,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "Cancel", "force selected_by"),
     ("queue", "Retry", "inside force children again keep selected_by"),
     ("queue", "RetryReply", "skipped"),
+    ("queue", "RetryReply", "left"),
     ("queue", "Throttle", "causes"),
     (
         "queue",

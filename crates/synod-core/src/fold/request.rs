@@ -126,7 +126,7 @@ impl Fold {
         (self.effort, self.causes.usual, self.causes.named) = (Default::default(), None, None);
         self.causes.ended.clear();
         self.causes.cancelled.clear();
-        self.causes.may_repeat = false;
+        (self.causes.may_repeat, self.causes.has_follow_ups) = (false, false);
     }
 
     /// Looks up the request key, if the request has one.

@@ -224,6 +224,8 @@ export interface RetryReply extends Reply {
   kept: number[];
   /** Tasks left unchanged because of `selected_by`. */
   skipped: number[];
+  /** Descendants that stay cancelled, because they had been retried without their parents; retry them again. */
+  left: number[];
 }
 
 /** The reason for the pause, and whether to take back leased tasks. */

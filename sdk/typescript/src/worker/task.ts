@@ -311,7 +311,7 @@ export class Task<Body = Payload> extends Held<Body> {
     return this.run.current.key;
   }
 
-  /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled. */
+  /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled, except gathered ones that an operator has retried. */
   restart(body?: Payload): Promise<never> {
     const missed = leftInDoubt(this.run.replay.root)?.name.slice(0, 60);
     const doubted = missed && (body === undefined || !isNewRound(this.body, body)) ? missed : undefined;

@@ -46,8 +46,7 @@ impl Queues {
             true => self.begin_again(cx, finish.task, out),
             false => self.complete(cx, finish.task, finish.result.as_ref(), out)?,
         };
-        let unread = (state.ended() && self.has_unread(cx, finish.task))
-            .then(|| self.unread(finish.task).count() as u64);
+        let unread = self.has_unread(cx, finish.task).then(|| self.unread(finish.task).count() as u64);
         let tasks = match finish.then_claim {
             Some(max) if cx.may_take => self.take_next(cx, queue, max, finish.lease_ms, &lease, out),
             _ => Vec::new(),
@@ -72,6 +71,7 @@ impl Queues {
 
     fn has_unread(&self, cx: &Context<'_>, task: Serial) -> bool {
         self.tables.runs.has(task)
+            && !self.is_unfinished(task)
             && cx.settings.rules().numbers_outcomes()
             && self.unread(task).next().is_some()
     }
@@ -79,6 +79,8 @@ impl Queues {
     pub(super) fn fail(&mut self, cx: &Context<'_>, fail: &Fail<'_>, out: &mut Out) -> Verdict {
         let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
+        let awaits_person = self.awaits_more_descendants(fail, cx.settings.rules());
+        let fail = &Fail { outage: fail.outage || awaits_person, ..fail.clone() };
         let mut sequel = self.sequel(fail, cx.settings.rules());
         if fail.reject {
             sequel = Sequel::Fatal;
@@ -99,8 +101,9 @@ impl Queues {
         self.note_attempt(fail.task, reason, cx.now());
         self.count_claim_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
         let is_fatal = fail.fatal || sequel == Sequel::Fatal;
-        let pause =
-            (fail.outage && !is_fatal).then(|| self.wait_out(fail.task, cx.now(), cx.settings)).flatten();
+        let pause = (fail.outage && !is_fatal)
+            .then(|| self.wait_out(fail.task, awaits_person, cx.now(), cx.settings))
+            .flatten();
         if !fail.fatal && !fail.reject {
             self.count_failure(fail.task, cx.now(), cx.settings, out);
         }
@@ -384,6 +387,9 @@ impl Queues {
             }
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return Ok(State::Cancelled);
+        }
+        if self.repeat_last_pause(cx, task, out) {
+            return Ok(State::Ready);
         }
         self.warn_of_missed_cancel(task, cx.settings.rules());
         self.drop_question(task);

@@ -190,7 +190,7 @@ impl Queues {
         if let Some(step) = retry.from.filter(|_| !tasks.is_empty()) {
             self.rewind(cx, retry, step, out)?;
         }
-        let mut reply = Retried { tasks: Vec::new(), kept: Vec::new(), skipped };
+        let mut reply = Retried { tasks: Vec::new(), kept: Vec::new(), skipped, left: Vec::new() };
         for task in tasks {
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if !row.state.ended() && !retry.again.is_empty() {
@@ -234,6 +234,9 @@ impl Queues {
                 }
                 None => {}
             }
+            if retry.from.is_none() && !cx.is_outsider {
+                reply.left.extend(self.stopped_revivals(task, cx.settings.rules()));
+            }
             let before = (asks && (retry.force || is_chosen)).then(|| self.reopened(task));
             if !retry.force || !retry.keep && self.needs_keep(task, cx.settings.rules()) {
                 self.check_lost_keys(task, cx.settings.rules())?;
@@ -249,6 +252,7 @@ impl Queues {
                 self.forget_result(task);
             }
             self.retry_one(cx, task, out)?;
+            self.note_retry(task, true, cx.settings.rules());
             if let Some(before) = before {
                 self.settle_steps(cx, task, retry, &before, out)?;
             }
@@ -257,6 +261,8 @@ impl Queues {
             }
             reply.tasks.push(task);
         }
+        reply.left.retain(|task| self.is_stopped_revival(*task));
+        reply.left = self.reached_of(cx, reply.left);
         out.reply(&reply)
     }
 
@@ -471,7 +477,7 @@ impl Queues {
             if self.tables.tasks.get(task).is_none_or(|row| row.state.ended()) {
                 continue;
             }
-            self.note_unwanted(task, cx.settings.rules());
+            self.note_unwanted(cx, task, out);
             if is_gentle {
                 self.cancel_tree(task, Some("purged"), cx.now(), cx.settings, out);
             } else {

@@ -15,9 +15,13 @@ use super::*;
 use crate::machines::{Matter, Of, Question, Rank, budget_subject};
 use crate::question::shared;
 use crate::refusal;
+use crate::rules::Rules;
 
 /// The period for which pushes are counted, in milliseconds.
 const MINUTE: u64 = 60_000;
+
+/// Ends the refusal of a task that would be one too many.
+const AT_LIMIT: &str = "the maximum; push this one again when a person has agreed";
 
 impl Queues {
     /// Where a new task comes from: `parent`, or else the task whose program sends it.
@@ -146,13 +150,25 @@ impl Queues {
         } else {
             return Ok(());
         };
-        let text = format!("{what}, the maximum; push this one again when a person has agreed");
+        let text = format!("{what}, {AT_LIMIT}");
         let question = shared::Question::of(
             shared::Matter::Family,
             root.to_string(),
             format!("{what}; shall it lead to more?"),
         );
         Err(refusal::exhausted(text).asks(question))
+    }
+
+    /// Whether an attempt has failed of that refusal, and the person has not answered. Only with steps, which make a repeat free.
+    pub(super) fn awaits_more_descendants(&self, fail: &Fail<'_>, rules: Rules) -> bool {
+        let is_open = || {
+            let key = (shared::Matter::Family as u32, self.origin_from(fail.task).root.to_string().into());
+            self.tables.decisions.get(&key).is_some_and(|question| self.is_unfinished(*question))
+        };
+        rules.waits_for_more_descendants()
+            && fail.reason.is_some_and(|reason| reason.contains(AT_LIMIT))
+            && self.run(fail.task).steps > 0
+            && is_open()
     }
 
     /// Records where a new task comes from.

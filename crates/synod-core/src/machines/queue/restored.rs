@@ -123,7 +123,7 @@ impl Queues {
     pub(super) fn decide_repeats(&mut self, yes: bool, cx: &Context<'_>, out: &mut Out) {
         for task in self.tables.repeats.iter().collect::<Vec<_>>() {
             if !yes && self.tables.repeats.has(task) {
-                self.note_unwanted(task, cx.settings.rules());
+                self.note_unwanted(cx, task, out);
                 self.cancel_one(task, Some("a person said no after a restore"), cx.now(), cx.settings, out);
             } else if self.tables.repeats.del(task)
                 && self.state_of(task) == Some(State::Waiting)

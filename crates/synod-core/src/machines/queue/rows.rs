@@ -203,6 +203,8 @@ record! {
         is_dismissed: bool,
         /// Whether it was withdrawn while a retry above it had yet to reach it.
         outlasts_retry: bool,
+        /// Whether it is a child, and its last retry has not come from its parent.
+        is_retried_alone: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

@@ -13,7 +13,7 @@
 //! - Only unfinished tasks wait for exclusive keys. Only they and lingering leases hold them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks, signals and entries.
 //!
-//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `stops` (who has cancelled), `withdrawn` (children that stay cancelled), `refunds` (what a cancel by label leaves), `again` (retries, restarts), `undone`, `handled`, `outdated` and `doubts` (what a retry refuses and asks), `show`, `check`.
+//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `missed` (a cancel after the last call), `revived` (children that were retried alone), `stops` (who has cancelled), `withdrawn` (children that stay cancelled), `refunds` (what a cancel by label leaves), `again` (retries, restarts), `undone`, `handled`, `outdated` and `doubts` (what a retry refuses and asks), `show`, `check`.
 
 mod again;
 mod cancel;
@@ -24,6 +24,7 @@ mod doubts;
 mod fallbacks;
 mod handled;
 mod linger;
+mod missed;
 mod order;
 mod outdated;
 mod output;

@@ -53,6 +53,6 @@ answer to #7: {"because":"the budget of task 2 and everything that it led to is 
   fleet.refilled {"of":"task","name":"2"}
 {"budget":"$2.00"}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":9,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":9,"attempt":1,"until":31000,"priority":100,"limited":1}]}

@@ -30,7 +30,7 @@
 {"tasks":[3],"ended":[],"left":[],"compensating":[]}
 denied: task 3 needs a person's yes; push it again to ask for it, or ask a person to retry it
   queue.retried {"task":3}
-{"tasks":[3],"kept":[],"skipped":[]}
+{"tasks":[3],"kept":[],"skipped":[],"left":[]}
   queue.parked {"task":4,"question":"`bot` pushed this task to `deploy`; may it be carried out?"}
   queue.pushed {"queue":"deploy","task":4,"state":"parked"}
 {"task":4,"state":"parked","existing":false}

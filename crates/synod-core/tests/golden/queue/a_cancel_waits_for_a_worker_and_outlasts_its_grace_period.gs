@@ -36,7 +36,7 @@
 {"state":"leased","over":[0],"after":1,"cancelling":false}
   queue.cancelled {"task":2}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":5,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":5,"attempt":1,"until":36500,"priority":100,"steps":2}]}
   queue.stepped {"task":2,"kind":"step","name":"refund"}

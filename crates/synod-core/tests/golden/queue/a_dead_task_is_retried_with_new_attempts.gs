@@ -14,7 +14,7 @@
   queue.failed {"task":2,"state":"dead","reason":"cannot be"}
 {"state":"dead","at":0}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":5,"agent":"wren","attempt":1}
 {"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100,"body":7}]}
-{"tasks":[],"kept":[2],"skipped":[]}
+{"tasks":[],"kept":[2],"skipped":[],"left":[]}

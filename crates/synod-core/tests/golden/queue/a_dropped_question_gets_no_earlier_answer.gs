@@ -25,6 +25,6 @@
   queue.cancelled {"task":2}
 {"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":6,"agent":"wren","attempt":1}
 {"tasks":[{"task":2,"fence":6,"attempt":1,"until":31000,"priority":100}]}

@@ -51,7 +51,7 @@
 {"state":"dead","at":0}
   queue.cancelled {"task":5}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":8,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":8,"attempt":1,"until":31000,"priority":100,"steps":2}]}
 {"steps":[],"warnings":[],"waiting":false,"transcript":[]}

@@ -26,16 +26,16 @@
 {"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
   queue.parked {"task":2,"question":"delete it?"}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
 {"tasks":[]}
 {"task":2,"queue":"q","state":"parked","priority":100,"attempts":0,"attempts_max":20,"pushed":1000,"at":1000,"stuck":false,"after":[],"question":"delete it?","options":["yes","no"],"history":[],"asked_by":"night","question_id":1,"labels":[]}
   queue.cancelled {"task":2}
 {"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.cancelled {"task":2}
 {"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":5,"agent":"night","attempt":1}
 {"tasks":[{"task":2,"fence":5,"attempt":1,"until":31000,"priority":100}]}

@@ -25,7 +25,7 @@
 {"tasks":[4],"ended":[],"left":[],"compensating":[]}
   queue.retried {"task":3}
   queue.retried {"task":4}
-{"tasks":[3,4],"kept":[],"skipped":[]}
+{"tasks":[3,4],"kept":[],"skipped":[],"left":[]}
 {"ready":2,"leased":0,"waiting":0,"parked":0,"done":0,"dead":0,"cancelled":0,"pushed":2,"claimers":0,"paused":false,"oldest":1000}
   queue.claimed {"task":3,"fence":7,"agent":"wren","attempt":1}
 {"tasks":[{"task":3,"fence":7,"attempt":1,"until":31000,"priority":100}]}

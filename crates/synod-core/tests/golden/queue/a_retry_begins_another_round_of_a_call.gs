@@ -23,5 +23,5 @@
 {"state":"dead","at":0}
 {"state":"dead","waiting":false}
   queue.retried {"task":3}
-{"tasks":[3],"kept":[],"skipped":[]}
+{"tasks":[3],"kept":[],"skipped":[],"left":[]}
 {"calls":[{"task":3,"round":1,"context":"3","phase":"submitted","changed":1500,"options":[],"endings":[{"round":0,"phase":"failed","changed":1000}],"hooks":[],"exchanges":[]}],"total":1}

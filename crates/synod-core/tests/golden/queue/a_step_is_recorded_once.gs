@@ -43,7 +43,7 @@ conflict: the step `plan` of task 2 was recorded with another input; give the ne
   queue.finished {"task":2}
 {"state":"done","tasks":[]}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.claimed {"task":2,"fence":6,"agent":"heron","attempt":1}
 {"tasks":[{"task":2,"fence":6,"attempt":1,"until":31000,"priority":100,"steps":1,"restarts":1}]}
 {"steps":[{"name":"plan","occurrence":1,"kind":"step","state":"done","began":800,"ended":1000,"usage":{"tokens":5},"digest":"x","options":[],"bytes":5,"from":"heron","at":1000,"result":["a"],"reopened":false,"bookkeeping":false,"keyed":false}],"warnings":[],"waiting":false,"transcript":[]}

@@ -29,7 +29,7 @@ not_found: there is no task 999; list tasks with `synod queue list` (ended ones 
 > heron queue.retry {"tasks":[$t1]}
 ---
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}
   queue.cancelled {"task":2}
 {"tasks":[2],"ended":[],"left":[],"compensating":[]}
   queue.pushed {"queue":"q","task":6,"state":"ready"}

@@ -23,7 +23,7 @@ const FILTERS: [(&str, &str, &str); 5] = [
     (
         "state",
         "STATE",
-        "Only tasks in this state. A retry takes `dead` or `cancelled`, and then takes back a cancel by the same filter; without it, dead tasks that no cancel has stopped",
+        "Only tasks in this state. For a retry: `dead` or `cancelled`. Name the state to take back an earlier cancel by the same filter; otherwise a retry skips what a cancel has stopped",
     ),
     ("since", "TIME", "Only tasks that were pushed at this time or later"),
     ("until", "TIME", "Only tasks that were pushed before this time"),
@@ -128,9 +128,29 @@ async fn owing(
     Ok((owing, unknown))
 }
 
-/// After a cancel by number: prints what is left to do for the first tasks that had ended already.
-pub async fn note_ended(space: &synod_client::Space, reply: &Value) {
-    for task in reply["ended"].as_array().into_iter().flatten().filter_map(Value::as_u64).take(BATCH) {
+fn numbers<'r>(reply: &'r Value, name: &str) -> impl Iterator<Item = u64> + use<'r> {
+    reply[name].as_array().into_iter().flatten().filter_map(Value::as_u64)
+}
+
+/// After a retry: names the descendants that it has left cancelled.
+pub fn note_left(reply: &Value) {
+    let left: Vec<u64> = numbers(reply, "left").collect();
+    if !left.is_empty() {
+        show::note(format!(
+            "these tasks stay cancelled, because they had been retried without their parents: {}; continue them with `synod queue retry TASK`",
+            named(&left)
+        ));
+    }
+}
+
+/// After a cancel by number: prints what is left to do for the tasks that go on, and for the first that had ended already.
+pub async fn note_cancelled(space: &synod_client::Space, reply: &Value) {
+    if let Some(task) = numbers(reply, "compensating").next() {
+        show::note(format!(
+            "a task that is compensating has not ended, and becomes done if its last step was running; see its end with `synod queue await {task}`"
+        ));
+    }
+    for task in numbers(reply, "ended").take(BATCH) {
         let Ok(because) = why(space, task).await else {
             return show::note(format!(
                 "the cancel holds, but the node did not tell whether the ended tasks have compensated; see `synod queue why {task}`"
@@ -212,7 +232,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         fields["selected_by"] = json!(state.map_or("", |_| filter_of(matches)));
     }
     let mut tasks: Vec<u64> = found.into_keys().collect();
-    let (mut compensating, mut tried) = (BTreeSet::new(), BTreeSet::new());
+    let (mut compensating, mut tried, mut stopped) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for round in 1.. {
         tried.extend(tasks.iter().copied());
         let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
@@ -227,10 +247,9 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             match space.call("queue", name, &fields).await {
                 Ok(reply) => {
                     changed.extend(reply["tasks"].as_array().into_iter().flatten().cloned());
-                    let numbers =
-                        |name: &str| reply[name].as_array().into_iter().flatten().filter_map(Value::as_u64);
-                    compensating.extend(numbers("compensating"));
-                    dropped.extend(numbers("skipped"));
+                    compensating.extend(numbers(&reply, "compensating"));
+                    dropped.extend(numbers(&reply, "skipped"));
+                    stopped.extend(numbers(&reply, "left").filter(|_| name == "retry"));
                 }
                 // One task must not keep the others back.
                 Err(synod_client::Error::Refused(_)) if batch.len() > 1 => {
@@ -298,6 +317,10 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         text += &format!(" and left {} running, which may undo the work of a saga", named(&left));
         json["left"] = json!(left);
         show::note("a saga cancels its own children; cancel any other task that is no refund by its number");
+    }
+    if let stopped @ [_, ..] = &stopped.difference(&tried).collect::<Vec<_>>()[..] {
+        json["left"] = json!(stopped);
+        note_left(&json);
     }
     if !dead.is_empty() {
         text += &format!("; dead, and not compensated until `synod queue retry`: {}", named(&dead));

@@ -79,7 +79,10 @@ pub async fn send_body(
         note_workers_elsewhere(&space, &push.queue).await;
     }
     if spec.name() == "queue.cancel" && !place.json {
-        super::matching::note_ended(&space, &pages::parse(&text)?).await;
+        super::matching::note_cancelled(&space, &pages::parse(&text)?).await;
+    }
+    if spec.name() == "queue.retry" && !place.json {
+        super::matching::note_left(&pages::parse(&text)?);
     }
     if let Some(purge) = purge {
         note_unpurged(&space, &purge).await;

@@ -4,6 +4,33 @@ use super::*;
 use synod_client::verbs::queue::Push;
 
 #[test]
+fn a_cancel_after_the_last_pause_is_raised_in_rust() {
+    let (house, options) = (&House::open(), RunOptions::default().cancel_grace(Duration::from_secs(600)));
+    let (space, task, refunds) = (house.space().agent("heron"), &push(house), &Mutex::new(0));
+    let function = |run: Run| async move {
+        if let Err(cancelled) = run.sleep("end", Duration::ZERO).await {
+            let refund = |_| async {
+                *refunds.lock().unwrap() += 1;
+                Ok(())
+            };
+            run.step("refund", refund).await?;
+            return Err(cancelled);
+        }
+        house.ask(&format!("queue cancel {task}"));
+        Ok(())
+    };
+    for state in ["ready", "cancelled"] {
+        block(async {
+            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
+            let ran = space.queue().run_with(claimed, options, function).await.unwrap();
+            assert_eq!(ran == synod_client::Ran::Suspended, state == "ready");
+        });
+        assert_eq!(house.ask(&format!("queue show {task}"))["state"], state);
+    }
+    assert_eq!(*refunds.lock().unwrap(), 1);
+}
+
+#[test]
 fn a_cancel_stops_no_compensation_in_rust() {
     let (house, options) =
         (House::open(), RunOptions::default().strict().cancel_grace(Duration::from_secs(600)));

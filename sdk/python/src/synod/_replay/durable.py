@@ -279,7 +279,8 @@ class Steps(_Calls):
     def restart(self, body: Any = _SAME) -> NoReturn:
         """End the function, and let the task begin again without its steps and children, perhaps with a new body.
 
-        It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled.
+        It keeps its number, unread signals, exclusive key and budget.
+        Unfinished children are cancelled, except gathered ones that an operator has retried.
         """
         run = self._own._run
         loops.check_restart(run, self._own.body if body is _SAME else body)

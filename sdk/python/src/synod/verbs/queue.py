@@ -322,6 +322,9 @@ class RetryReply(Reply):
     skipped: Sequence[int] = ()
     """Tasks left unchanged because of `selected_by`."""
 
+    left: Sequence[int] = ()
+    """Descendants that stay cancelled, because they had been retried without their parents; retry them again."""
+
 
 class PauseHow(TypedDict):
     """The reason for the pause, and whether to take back leased tasks."""

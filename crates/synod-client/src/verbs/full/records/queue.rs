@@ -67,6 +67,7 @@ RetryReply {
     tasks: Vec<u64> = "Tasks that will be tried again.",
     kept: Vec<u64> = "Tasks left unchanged: they had not ended, or were done.",
     skipped: Vec<u64> = "Tasks left unchanged because of `selected_by`.",
+    left: Vec<u64> = "Descendants that stay cancelled, because they had been retried without their parents; retry them again.",
 } }
 
 record! { "The reply to `queue.step`."

@@ -146,6 +146,7 @@ impl Queues {
     /// Any agent may retry a parent, so that is no yes. A child that is parked has its earlier question back.
     fn continue_child(&mut self, cx: &Context<'_>, child: Serial, out: &mut Out) -> Result<bool, Refusal> {
         self.retry_one(cx, child, out)?;
+        self.note_retry(child, false, cx.settings.rules());
         if (cx.needs_yes || self.matter(child).is_some()) && self.state_of(child) != Some(State::Parked) {
             self.await_yes_again(child, cx, out);
         }

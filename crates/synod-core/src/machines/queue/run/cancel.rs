@@ -22,9 +22,6 @@ pub(super) const BETWEEN_TRIES: &str = "was cancelled between two tries";
 pub(in super::super) const UNFOLLOWED: &str =
     "no step has followed its cancel; if the cancel has stopped a compensation, make those steps `shielded`";
 
-/// The warning for a task that was cancelled, and became done without learning that.
-pub(super) const MISSED: &str = "it was cancelled, but became done before a call could raise that; undo its work yourself if the cancel must hold";
-
 const UNHANDLED: &str =
     "its grace period ended before it had compensated; raise `cancel_grace`, and retry it";
 
@@ -233,26 +230,6 @@ impl Queues {
         true
     }
 
-    /// Before a task becomes done. A parent that has passed the cancel on gets the result, and undoes it.
-    pub(in super::super) fn warn_of_missed_cancel(&mut self, task: Serial, rules: Rules) {
-        let undoes = |parent: Serial| {
-            self.is_cancelling(parent) || self.is_unfinished(parent) && self.is_dismissed(task)
-        };
-        if rules.remembers_all_cancels()
-            && self.is_cancelling(task)
-            && !self.owners_of(task).next().is_some_and(undoes)
-        {
-            self.warn(task, MISSED);
-        }
-    }
-
-    /// When its parent takes the result after all.
-    pub(super) fn forget_missed_cancel(&mut self, task: Serial) {
-        if self.tables.courses.get(task).is_some_and(|it| it.warnings.iter().any(|it| **it == *MISSED)) {
-            self.with_course(task, |course| course.warnings.retain(|it| **it != *MISSED));
-        }
-    }
-
     /// Names the innermost steps whose repeats a cancel has stopped.
     fn warn_of_stopped_repeats(&mut self, task: Serial) {
         let is_innermost = |row: &StepRow| row.details.as_ref().is_some_and(|it| it.causes.is_empty());
@@ -406,7 +383,7 @@ impl Queues {
         }
         self.tables.deadlines.del(task);
         self.note_canceller(task, Canceller::Other, settings.rules());
-        self.cancel_revived(task, now, settings, out);
+        self.cancel_revived_unasked(task, now, settings, out);
         let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
         if !self.cancel_tree(task, Some(reason), now, settings, out) && !is_leased {
             self.note_cancel(task, reason, now, out);

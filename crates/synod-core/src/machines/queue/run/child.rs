@@ -232,11 +232,17 @@ impl Queues {
         let goes_on = |task: &Serial| self.is_unfinished(*task) && !self.tables.owners.has(*task);
         let pushed = pushed.take(10 * LEFT_LOOKS).map(|(_, task)| task).filter(goes_on);
         let spared = spared.into_iter().filter(|task| self.is_unfinished(*task));
-        let mut left: Vec<Serial> = pushed
-            .chain(spared)
-            .filter(|task| cx.reaches("queue", self.queue_of(*task)))
-            .take(LEFT_MAX)
-            .collect();
+        self.reached_of(cx, pushed.chain(spared))
+    }
+
+    /// The first of these tasks that the caller may see, in the order of their numbers.
+    pub(in super::super) fn reached_of(
+        &self,
+        cx: &Context<'_>,
+        tasks: impl IntoIterator<Item = Serial>,
+    ) -> Vec<Serial> {
+        let reached = tasks.into_iter().filter(|task| cx.reaches("queue", self.queue_of(*task)));
+        let mut left: Vec<Serial> = reached.take(LEFT_MAX).collect();
         left.sort_unstable();
         left.dedup();
         left

@@ -1,11 +1,13 @@
 //! Children that an operator has retried after the end of their parent.
 //!
 //! A cancel goes from each task that it ends to the children of that task, so it would stop at their parent.
+//! So would a retry. It only names them, because each may need answers of its own, such as whether it has undone its work.
 
 use super::super::*;
 use crate::rules::Rules;
+use std::collections::BTreeSet;
 
-/// How many descendants one cancel looks at, from the newest.
+/// How many descendants one cancel looks at under older rules, from the newest.
 const LOOKS_MAX: usize = 100_000;
 /// How many of those that have failed it looks at under older rules.
 const FAILED_MAX: usize = 10_000;
@@ -47,19 +49,99 @@ impl Queues {
         spared
     }
 
+    /// The same where no reply could name the spared ones.
+    pub(super) fn cancel_revived_unasked(
+        &mut self,
+        task: Serial,
+        now: Millis,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
+        let spared = self.cancel_revived(task, now, settings, out);
+        if let Some(first) = spared.first().filter(|_| settings.rules().follows_lone_retries()) {
+            self.warn(task, &format!(
+                "retried children of a saga have outlasted its cancel (tasks: {}, the first is {first}); cancel those that are no refunds",
+                spared.len()
+            ));
+        }
+    }
+
+    pub(in super::super) fn note_retry(&mut self, task: Serial, is_alone: bool, rules: Rules) {
+        if rules.follows_lone_retries()
+            && self.tables.owners.has(task)
+            && is_alone != self.is_retried_alone(task)
+        {
+            self.with_extra(task, |extra| extra.is_retried_alone = is_alone);
+        }
+    }
+
+    fn is_retried_alone(&self, task: Serial) -> bool {
+        self.tables.extras.get(task).is_some_and(|extra| extra.is_retried_alone)
+    }
+
+    /// Whether a task was retried alone, and then cancelled only because of a task above it.
+    pub(in super::super) fn is_stopped_revival(&self, task: Serial) -> bool {
+        self.is_retried_alone(task)
+            && (self.state_of(task) == Some(State::Cancelled)
+                || self.is_unfinished(task) && self.is_cancelling(task))
+            && self.stop_of(task).is_none()
+            && !self.is_replaced(task)
+    }
+
+    /// Those below an ended task that its retry would not continue.
+    pub(in super::super) fn stopped_revivals(&self, task: Serial, rules: Rules) -> Vec<Serial> {
+        // What is below a withdrawn task is not wanted either.
+        let is_wanted = |it: Serial| self.stop_of(it).is_none_or(|filter| filter.is_some());
+        let mut found = if rules.follows_lone_retries() {
+            self.with_descendants(task, usize::MAX, is_wanted)
+        } else {
+            Vec::new()
+        };
+        found.retain(|it| *it != task && self.is_stopped_revival(*it));
+        if !found.is_empty() {
+            let continued: BTreeSet<_> = self.continued_below(task, rules).into_iter().collect();
+            found.retain(|it| !continued.contains(it));
+        }
+        found
+    }
+
+    pub(super) fn why_revivals(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
+        let stopped = self.stopped_revivals(task, rules);
+        if let Some(first) = stopped.first() {
+            say(format!(
+                "its retry does not continue the descendants that were retried alone (tasks: {}, the first is {first}); retry them again",
+                stopped.len()
+            ));
+        }
+    }
+
     fn revived_below(&self, task: Serial, rules: Rules) -> Vec<Serial> {
         if !rules.cancels_below_ended_tasks() {
             return self.revived_below_failed(task);
         }
-        let (mut parents, mut found, mut looks) = (vec![task], Vec::new(), LOOKS_MAX);
+        let tree = self.with_descendants(
+            task,
+            if rules.follows_lone_retries() { usize::MAX } else { LOOKS_MAX },
+            |_| true,
+        );
+        let ended = tree.into_iter().filter(|parent| !self.is_unfinished(*parent));
+        ended.flat_map(|parent| self.tables.children.under(parent).map(|(_, child)| child)).collect()
+    }
+
+    /// A task and its descendants, parents first.
+    fn with_descendants(
+        &self,
+        task: Serial,
+        mut looks: usize,
+        enters: impl Fn(Serial) -> bool,
+    ) -> Vec<Serial> {
+        let (mut parents, mut found) = (vec![task], Vec::new());
         while let Some(parent) = parents.pop() {
-            if !self.is_unfinished(parent) {
-                found.extend(self.tables.children.under(parent).map(|(_, child)| child));
-            }
+            found.push(parent);
             // Unlike its steps, these outlast the restarts of a parent.
             for (_, child) in self.tables.offspring.under(parent).rev().take(looks) {
                 looks -= 1;
-                parents.extend(self.tables.owners.has(child).then_some(child));
+                parents.extend((self.tables.owners.has(child) && enters(child)).then_some(child));
             }
         }
         found

@@ -301,6 +301,7 @@ impl Queues {
         }
         if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
             self.why_withdrawn(task, view.settings.rules(), say);
+            self.why_revivals(task, view.settings.rules(), say);
             self.why_unapproved(task, say);
             if self.undoing_since(task).is_none() {
                 self.why_stopped(task, view.settings.rules(), say);

@@ -59,7 +59,7 @@ impl Queues {
     }
 
     /// The filter that has stopped a task; none if it is dropped.
-    fn stop_of(&self, task: Serial) -> Option<Option<&str>> {
+    pub(super) fn stop_of(&self, task: Serial) -> Option<Option<&str>> {
         let extra = self.tables.extras.get(task)?;
         if extra.is_dropped { Some(None) } else { extra.stopped_by.as_deref().map(Some) }
     }

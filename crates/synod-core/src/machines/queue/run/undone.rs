@@ -1,7 +1,8 @@
 //! Refuses the retries that would build on undone work, or do work twice. `force` overrules these checks.
 
 use super::super::*;
-use super::cancel::{BETWEEN_TRIES, MISSED};
+use super::cancel::BETWEEN_TRIES;
+use super::missed::MISSED;
 use crate::refusal::{Reason, conflict};
 use crate::rules::Rules;
 use std::cell::LazyCell;

@@ -10,7 +10,7 @@ use super::stops::Canceller;
 use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many descendants one `why` or cancel looks at.
+/// How many descendants one `why` or retry looks at.
 const LOOKS_MAX: usize = 10_000;
 
 /// The failures of a task that come from withdrawals.
@@ -105,8 +105,12 @@ impl Queues {
     }
 
     /// Before a purge or a person's no cancels this task.
-    pub(in super::super) fn note_unwanted(&mut self, task: Serial, rules: Rules) {
+    pub(in super::super) fn note_unwanted(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) {
+        let rules = cx.settings.rules();
         self.note_canceller(task, Canceller::Other, rules);
+        if rules.follows_lone_retries() {
+            self.cancel_revived_unasked(task, cx.now(), cx.settings, out);
+        }
         if rules.remembers_all_cancels() {
             self.note_withdrawn(task);
         }
@@ -181,7 +185,15 @@ impl Queues {
         let escaped = with_causes(failures, course.escaped.iter().copied());
         let mut others = failures.iter().filter(|it| !found.tasks.contains_key(&it.number));
         found.are_spared = if rules.follows_withdrawals() && self.state_of(task) == Some(State::Cancelled) {
-            true
+            let is_named = |it: &Failure| {
+                let row = opened.tables.steps.get(&(task, it.number));
+                row.and_then(StepRow::child).is_none_or(|child| {
+                    found.tasks.get(&it.number) == Some(&child) && self.is_plainly_cancelled(child)
+                })
+            };
+            !(rules.resumes_plain_families()
+                && self.is_plainly_cancelled(task)
+                && failures.iter().all(is_named))
         } else if escaped.is_empty() {
             // An error of the program itself does not say which failures it means, and release 0.3 has repeated all.
             let is_child =
@@ -192,6 +204,14 @@ impl Queues {
             others.any(is_cause) || !failures.iter().any(is_cause)
         };
         found
+    }
+
+    /// Whether a task could be one of release 0.3, and was cancelled as there. A script then stops a tree task by task.
+    fn is_plainly_cancelled(&self, task: Serial) -> bool {
+        let is_named = |extra: &Extra| extra.is_dropped && !extra.is_dismissed && extra.stopped_by.is_none();
+        self.tables.extras.get(task).is_some_and(|extra| is_named(extra))
+            && !(self.has_labels(task) || self.has_grace(task) || self.course(task).is_strict)
+            && self.matter(task).is_none()
     }
 
     /// The withdrawn descendant that the retry of a dead task would continue, because it has died of nothing else.

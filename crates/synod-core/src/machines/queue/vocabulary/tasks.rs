@@ -234,6 +234,8 @@ record! {
         kept: Vec<Serial>,
         /// Tasks left unchanged because of `selected_by`.
         skipped: Vec<Serial>,
+        /// Descendants that stay cancelled, because they had been retried without their parents; retry them again.
+        left: Vec<Serial>,
     }
     /// Whether a queue is paused.
     pub struct Paused {
