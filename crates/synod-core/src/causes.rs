@@ -25,7 +25,7 @@ pub(crate) struct Causes {
     pub ended: Vec<Origin>,
     /// Those of these tasks that it finishes although they were cancelled; what they lead to is cancelled too.
     pub cancelled: Vec<Serial>,
-    /// Whether the transaction does more than to finish and claim tasks.
+    /// Whether the transaction does more than to report on tasks, to finish or restart them, and to claim others.
     pub has_follow_ups: bool,
     /// The task whose program has sent the request, if that names one.
     pub named: Option<Serial>,

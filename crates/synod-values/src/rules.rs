@@ -408,7 +408,7 @@ impl Rules {
         self.0 >= 33
     }
 
-    /// A task whose last call is a sleep of no length gets a cancel that has come between that and its finish.
+    /// A task whose last call is a sleep of no length gets a cancel that has come between that and its finish or restart.
     pub fn repeats_last_pauses(self) -> bool {
         self.0 >= 34
     }
@@ -424,7 +424,12 @@ impl Rules {
         self.0 >= 34
     }
 
-    /// A task with steps uses no attempts while a person is asked whether it may lead to more tasks.
+    /// A child keeps its cancel when a cancelled parent continues it. For any other parent, the retry asks about the descendants that have compensated.
+    pub fn continues_children_with_cancels(self) -> bool {
+        self.0 >= 34
+    }
+
+    /// A task waits while a person is asked whether it may lead to more tasks, and dies of a no.
     pub fn waits_for_more_descendants(self) -> bool {
         self.0 >= 34
     }

@@ -97,12 +97,32 @@ def test_the_pause_is_not_repeated_if_work_has_followed_it(client: Client, follo
     assert MISSED in str(client.queue.why(task).because)
 
 
-def test_a_pause_that_takes_no_cancel_is_repeated_only_once(client: Client) -> None:
+@pytest.mark.parametrize("how", ["restart", "restart_unread"])
+def test_a_round_is_refunded_before_it_is_forgotten(client: Client, how: str) -> None:
+    def order(task: Task[Any]) -> None:
+        task.receive("rent")
+        shop.order(task)
+
+    def next_round(task: Task[Any]) -> None:
+        client.queue.signal(task.id, "rent")
+        client.queue.cancel([task.id])
+        if how == "restart":
+            task.restart()
+
+    shop, task = Shop(next_round), client.queue.push("work", signal_name="rent").task
+    with working(client, order, restart_unread=True, **SAGA):
+        assert shop.end(client, task) == ("cancelled", 0)
+
+
+@pytest.mark.parametrize("losses", [0, 1, 3])
+def test_a_pause_is_repeated_until_a_holder_has_passed_it_with_a_known_cancel(client: Client, losses: int) -> None:
     task, states = client.queue.push("work").task, []
-    for _ in range(2):
+    for turn in range(2 + losses):
+        if 0 < turn <= losses:
+            client.queue.release(task, client.queue.claim("work").tasks[0].fence)
         [held] = client.queue.claim("work").tasks
         client.queue.annotate(task, held.fence, cancel_grace_ms=600_000)
         client.queue.suspend(task, held.fence, [{"sleep": "end", "for_ms": 0}])
         client.queue.cancel([task])
         states.append(client.queue.finish(task, held.fence).state)
-    assert (states, MISSED in str(client.queue.why(task).because)) == (["ready", "done"], True)
+    assert (states, MISSED in str(client.queue.why(task).because)) == (["ready"] * (1 + losses) + ["done"], True)

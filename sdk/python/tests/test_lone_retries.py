@@ -7,16 +7,23 @@ import pytest
 from test_cancel_by_label import states
 from test_erased_runs import run
 from test_retry_by_label import family, kill
-from test_sagas import SAGA
+from test_sagas import SAGA, fail
 from test_steps import ended, happens
 from test_withdrawn_children import customer, restart
 from workers import working
 
-from synod import Client, Task
+from synod import Client, Task, TaskCancelled
 
 
 def pushed(client: Client, queue: str) -> int:
     return next(it for it in client.events(after="0", event="queue.pushed") if it.data["queue"] == queue).data["task"]
+
+
+def settle(client: Client, idle: str = "") -> None:
+    """Wait until the workers have nothing to do. The queue `idle` has none."""
+    events = iter(client.events(after="0"))
+    while any(it.state in ("ready", "leased") and it.queue != idle for it in client.queue.list()):
+        next(events)
 
 
 def outage(client: Client, end: str, *, restarts: bool = False, **options: Any) -> tuple[int, int]:
@@ -77,12 +84,18 @@ def test_a_purge_warns_of_the_retried_children_of_a_saga(client: Client) -> None
 
 @pytest.mark.parametrize("order", ["parents first", "children first"])
 @pytest.mark.parametrize("depth", [0, 2])
+@pytest.mark.parametrize("has_failed", [False, True])
 def test_a_script_of_release_0_3_gets_back_what_it_has_cancelled_one_by_one(
-    client: Client, order: str, depth: int
+    client: Client, order: str, depth: int, has_failed: bool
 ) -> None:
     top = client.queue.push("work", depth).task
-    with working(client, family):
-        happens(client, "suspended", client.queue.show(pushed(client, "pay")).parent)
+    with working(client, family, strict=has_failed):
+        settle(client, "pay")
+        if has_failed:
+            kill(client, "pay")
+            settle(client, "pay")
+            client.queue.retry([top])
+            settle(client, "pay")
     for task in sorted((it.task for it in client.queue.list()), reverse=order == "children first"):
         client.queue.cancel([task])
     client.queue.retry([top])
@@ -105,17 +118,38 @@ def test_the_cancel_of_only_some_children_withdraws_them(client: Client) -> None
         assert ended(client, top).result == [True, False]
 
 
-@pytest.mark.parametrize("answer", ["yes", "no"])
-def test_a_run_waits_while_a_person_is_asked_about_its_descendants(client: Client, answer: str) -> None:
-    def batch(task: Task[Any]) -> Any:
-        return task.gather([task.spawn("pay", number) for number in range(5)])
+@pytest.mark.parametrize("depth", [0, 1, 2])
+@pytest.mark.parametrize("stop", ["label", "numbers"])
+@pytest.mark.parametrize("is_saga", [True, False])
+def test_a_retry_of_the_run_does_not_charge_a_refunded_member_unasked(
+    client: Client, depth: int, stop: str, is_saga: bool
+) -> None:
+    def member(task: Task[Any]) -> None:
+        task.with_options(retries=0).step("pay", fail if is_down else lambda: bank.append("pay"))
+        try:
+            task.receive("confirmed")
+        except TaskCancelled:
+            task.step("refund", bank.append, "refund")
+            raise
 
-    client.space.set("descendants_max", 3)
-    client.space.set("outage_max_ms", 0)
-    top = client.queue.push("work", attempts_max=2, backoff_ms=0).task
-    with working(client, batch, strict=True), working(client, lambda task: task.body, "pay"):
-        failures = client.events(after="0", event="queue.failed")
-        assert [it.data["state"] for it, _ in zip(failures, range(4), strict=False)] == ["waiting"] * 4
-        client.queue.answer(client.queue.list(queue="fleet").tasks[0].task, answer)
-        end = ended(client, top)
-    assert (end.state, end.result) == (("done", [0, 1, 2, 3, 4]) if answer == "yes" else ("dead", None))
+    def city(task: Task[Any]) -> None:
+        task.gather([task.spawn("work", depth)])
+
+    bank, is_down, top = [], True, client.queue.push("cities", labels=["city=1"]).task
+    with (
+        working(client, city, "cities", **(SAGA if is_saga else {})),
+        working(client, family, **SAGA),
+        working(client, member, "pay", **SAGA),
+    ):
+        assert ended(client, top).state == "dead"
+        is_down = False
+        client.queue.retry([pushed(client, "pay")])
+        settle(client)
+        everyone = [it.task for it in client.queue.list()]
+        run(client, "queue", "cancel", *(["--label", "city=1"] if stop == "label" else everyone)).check_returncode()
+        settle(client)
+        said = run(client, "queue", "retry", top, *([] if is_saga else ["--force"]))
+        settle(client)
+    assert bank == ["pay", "refund"]
+    assert (said.returncode == 0, "--children replace" in said.stderr) == (is_saga, not is_saga), said.stderr
+    assert client.queue.show(top).state == ("cancelled" if is_saga else "dead")

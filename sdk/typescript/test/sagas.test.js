@@ -293,8 +293,7 @@ test("a handler may use the helper whose step has got the cancel", async (contex
 
 test("a cancel between the last pause and the end is refunded", async (context) => {
   const { synod } = connect();
-  /** @type {Handler} */
-  const order = async (task) => {
+  const order = async (/** @type {import("synod").Task} */ task) => {
     try {
       await task.sleep("end", 0);
     } catch (error) {
@@ -302,10 +301,11 @@ test("a cancel between the last pause and the end is refunded", async (context) 
       throw error;
     }
     await synod.queue.cancel([task.id]);
+    if (task.body) await task.restart();
   };
   /** @type {number[]} */
   const refunded = [];
-  const tasks = await Promise.all([1, 2, 3, 4].map(async () => (await synod.queue.push("work")).task));
+  const tasks = await Promise.all([0, 0, 1, 1].map(async (restarts) => (await synod.queue.push("work", restarts)).task));
   working(context, synod, order, { ...SAGA, concurrency: 4 });
   for (const task of tasks) assert.equal((await ended(synod, task)).state, "cancelled");
   assert.deepEqual([new Set(refunded), refunded.length], [new Set(tasks), 4]);

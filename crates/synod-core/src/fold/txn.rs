@@ -45,8 +45,8 @@ impl Fold {
         self.check_effort(parts)?;
         let ended = self.ended_by(parts);
         self.causes.has_follow_ups |= !parts.iter().all(|command| {
-            use queue::Command::{Claim, Finish, FinishAll};
-            matches!(command, Command::Queue(Finish(_) | FinishAll(_) | Claim(_)))
+            use queue::Command::{Claim, Finish, FinishAll, Progress, Restart};
+            matches!(command, Command::Queue(Finish(_) | FinishAll(_) | Restart(_) | Progress(_) | Claim(_)))
         });
         for (n, command) in parts.iter().enumerate() {
             // The task that was ended last, or else the first that will be.

@@ -132,19 +132,13 @@ impl Queues {
 
     /// Uncounts an attempt that has met an outage, and returns the pause: half of the outage so far.
     ///
-    /// `None` if the attempt counts: the outage has lasted too long and is not `is_endless`, or the task must not run twice.
-    pub(super) fn wait_out(
-        &mut self,
-        task: Serial,
-        is_endless: bool,
-        now: Millis,
-        settings: &Settings,
-    ) -> Option<u64> {
+    /// `None` if the attempt counts: the outage has lasted too long, or the task must not run twice.
+    pub(super) fn wait_out(&mut self, task: Serial, now: Millis, settings: &Settings) -> Option<u64> {
         self.tables.tasks.get(task).filter(|row| row.attempts_max > 1)?;
         self.begin_course(task);
         let since = *self.tables.courses.edit(task)?.outage.get_or_insert(now);
         let first = self.tables.extras.get(task).and_then(|it| it.backoff_ms).unwrap_or(settings.backoff_ms);
-        (is_endless || now.since(since) < settings.outage_max_ms).then(|| {
+        (now.since(since) < settings.outage_max_ms).then(|| {
             self.uncount_attempt(task);
             (now.since(since) / 2).min(OUTAGE_PAUSE_MS).max(first).max(100)
         })

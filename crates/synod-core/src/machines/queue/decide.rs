@@ -75,6 +75,9 @@ impl Queues {
         let key = (matter as u32, subject);
         let Some(&task) = self.tables.decisions.get(&key) else { return };
         self.tables.decisions.del(&key);
+        if matter == Matter::Family {
+            self.wake_family(&key.1, now, settings.rules(), out);
+        }
         if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Parked) {
             self.cancel_one(task, Some("no longer needed"), now, settings, out);
         }
@@ -170,6 +173,9 @@ impl Queues {
             Matter::Pushes if yes => self.free_pusher(&subject, cx.now()),
             Matter::Restore => self.decide_repeats(yes, cx, out),
             _ => {}
+        }
+        if matter == Matter::Family {
+            self.wake_family(&subject, cx.now(), cx.settings.rules(), out);
         }
         // A no holds until its limit is lifted; a pause has to be ended first, and the other two concern only what has happened.
         if yes || matches!(matter, Matter::Pushes | Matter::Firing | Matter::Restore) {

@@ -42,7 +42,8 @@ impl Queues {
             cx.settings.takes("the payload", result.len.into())?;
         }
         let queue = self.tables.tasks.get(finish.task).map_or(0, |row| row.queue);
-        let state = match finish.restart_unread && self.has_missed_a_signal(finish.task) {
+        let restarts = finish.restart_unread && self.has_missed_a_signal(finish.task);
+        let state = match restarts && self.pause_to_repeat(cx, finish.task).is_none() {
             true => self.begin_again(cx, finish.task, out),
             false => self.complete(cx, finish.task, finish.result.as_ref(), out)?,
         };
@@ -79,8 +80,9 @@ impl Queues {
     pub(super) fn fail(&mut self, cx: &Context<'_>, fail: &Fail<'_>, out: &mut Out) -> Verdict {
         let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
-        let awaits_person = self.awaits_more_descendants(fail, cx.settings.rules());
-        let fail = &Fail { outage: fail.outage || awaits_person, ..fail.clone() };
+        let is_asked = self.awaits_more_descendants(fail, cx.settings.rules());
+        let (outage, fatal) = (fail.outage || is_asked.is_some(), fail.fatal || is_asked == Some(false));
+        let fail = &Fail { outage, fatal, ..fail.clone() };
         let mut sequel = self.sequel(fail, cx.settings.rules());
         if fail.reject {
             sequel = Sequel::Fatal;
@@ -101,9 +103,11 @@ impl Queues {
         self.note_attempt(fail.task, reason, cx.now());
         self.count_claim_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
         let is_fatal = fail.fatal || sequel == Sequel::Fatal;
-        let pause = (fail.outage && !is_fatal)
-            .then(|| self.wait_out(fail.task, awaits_person, cx.now(), cx.settings))
-            .flatten();
+        let pause = match is_asked {
+            _ if is_fatal || !fail.outage => None,
+            Some(_) => self.wait_for_answer(fail.task),
+            None => self.wait_out(fail.task, cx.now(), cx.settings),
+        };
         if !fail.fatal && !fail.reject {
             self.count_failure(fail.task, cx.now(), cx.settings, out);
         }

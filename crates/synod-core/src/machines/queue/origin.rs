@@ -22,6 +22,8 @@ const MINUTE: u64 = 60_000;
 
 /// Ends the refusal of a task that would be one too many.
 const AT_LIMIT: &str = "the maximum; push this one again when a person has agreed";
+/// How long a task that has failed of it waits for the answer. If the question was cancelled, its next attempt asks again.
+const ANSWER_PAUSE_MS: u64 = 3_600_000;
 
 impl Queues {
     /// Where a new task comes from: `parent`, or else the task whose program sends it.
@@ -159,16 +161,35 @@ impl Queues {
         Err(refusal::exhausted(text).asks(question))
     }
 
-    /// Whether an attempt has failed of that refusal, and the person has not answered. Only with steps, which make a repeat free.
-    pub(super) fn awaits_more_descendants(&self, fail: &Fail<'_>, rules: Rules) -> bool {
-        let is_open = || {
-            let key = (shared::Matter::Family as u32, self.origin_from(fail.task).root.to_string().into());
-            self.tables.decisions.get(&key).is_some_and(|question| self.is_unfinished(*question))
+    /// If an attempt has failed of that refusal: whether the question is still open. None after a yes.
+    pub(super) fn awaits_more_descendants(&self, fail: &Fail<'_>, rules: Rules) -> Option<bool> {
+        fail.reason.filter(|reason| rules.waits_for_more_descendants() && reason.contains(AT_LIMIT))?;
+        let key = (shared::Matter::Family as u32, self.origin_from(fail.task).root.to_string().into());
+        Some(self.is_unfinished(*self.tables.decisions.get(&key)?))
+    }
+
+    /// Uncounts such an attempt, and returns its pause. None if the task must not run twice.
+    pub(super) fn wait_for_answer(&mut self, task: Serial) -> Option<u64> {
+        self.tables.tasks.get(task).filter(|row| row.attempts_max > 1)?;
+        self.uncount_attempt(task);
+        Some(ANSWER_PAUSE_MS)
+    }
+
+    /// Ends these pauses, when the question is answered or withdrawn.
+    pub(super) fn wake_family(&mut self, subject: &str, now: Millis, rules: Rules, out: &mut Out) {
+        let Some(root) = subject.parse().ok().map(Serial).filter(|_| rules.waits_for_more_descendants())
+        else {
+            return;
         };
-        rules.waits_for_more_descendants()
-            && fail.reason.is_some_and(|reason| reason.contains(AT_LIMIT))
-            && self.run(fail.task).steps > 0
-            && is_open()
+        let is_paused = |task: &Serial| {
+            self.state_of(*task) == Some(State::Waiting)
+                && !self.tables.awaits.has(*task)
+                && self.history(*task).pop().is_some_and(|last| last.reason.contains(AT_LIMIT))
+        };
+        let family = self.tables.kin.under(root).map(|(_, task)| task).chain([root]);
+        for task in family.filter(is_paused).collect::<Vec<_>>() {
+            self.wake_up(task, now, out);
+        }
     }
 
     /// Records where a new task comes from.

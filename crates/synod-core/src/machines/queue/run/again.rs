@@ -131,8 +131,11 @@ impl Queues {
                 Ok(false)
             }
             (Some(State::Dead | State::Cancelled), _) => {
-                // Its parent needs its result.
-                self.with_course(child, |course| course.cancel = None);
+                // Its parent needs its result, unless that has to compensate too.
+                if !(cx.settings.rules().continues_children_with_cancels() && self.owes_cancel(owner.parent))
+                {
+                    self.with_course(child, |course| course.cancel = None);
+                }
                 self.check_lost_keys(child, cx.settings.rules())?;
                 self.continue_child(cx, child, out)
             }
@@ -265,6 +268,9 @@ impl Queues {
     ) -> Verdict {
         let task = restart.task;
         self.held_lease(cx, task, restart.fence, "restart")?;
+        if self.repeat_last_pause(cx, task, out) {
+            return out.reply(&Moved { state: State::Ready });
+        }
         if let Some(body) = &restart.body {
             cx.settings.takes("the payload", body.len.into())?;
             let_go(&mut self.tables.bodies, &mut self.tables.bytes, task);

@@ -199,7 +199,10 @@ impl Queues {
             self.tables.deadlines.set(task, now.plus(grace_ms));
         }
         self.note_underway(task, rules, true);
-        self.with_course(task, |course| course.owes_repeat = was_underway && rules.renews_grace());
+        self.with_course(task, |course| {
+            course.owes_repeat = was_underway && rules.renews_grace();
+            course.has_repeated_pause &= !was_underway;
+        });
         self.tables.deadlines.get(task).filter(|_| self.owes_cancel(task) && !was_underway)
     }
 

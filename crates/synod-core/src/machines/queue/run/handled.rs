@@ -9,6 +9,7 @@ use super::reopen::Reopening;
 use super::undone::still_cancelling;
 use crate::refusal::conflict;
 use crate::rules::Rules;
+use std::collections::BTreeSet;
 use synod_values::steps::REOPENED;
 
 /// How many descendants one retry looks at.
@@ -29,7 +30,7 @@ impl Queues {
     ) -> Result<(), Refusal> {
         let (choice, force) = (retry.children, retry.force);
         let (mut left, mut open) = (self.revived_children(task, &[]), Vec::new());
-        let mut looks = 0..LOOKS_MAX;
+        let (mut looks, mut resumed) = (0..LOOKS_MAX, BTreeSet::new());
         while let (Some(child), Some(_)) = (left.pop(), looks.next()) {
             if choice != Some(Children::Replace) {
                 self.check_continues(task, child, retry)?;
@@ -56,7 +57,20 @@ impl Queues {
                 }
                 self.forget_cancel(cx, child, cancel, out);
             }
+            // The child loses its cancel when its parent continues it, and then wants its own children back.
+            let owes = |(parent, _)| self.owes_cancel(parent) && !resumed.contains(&parent);
+            let lost = self.course(child).cancel.filter(|_| {
+                cx.settings.rules().continues_children_with_cancels()
+                    && !self.spawn_of(child).is_some_and(owes)
+            });
+            if lost.is_some() {
+                resumed.insert(child);
+                self.with_course(child, |course| course.cancel = None);
+            }
             left.extend(self.revived_children(child, &self.reopened_by_retry(child, cx.settings.rules())));
+            if lost.is_some() {
+                self.with_course(child, |course| course.cancel = lost);
+            }
         }
         if choice.is_none() && !open.is_empty() {
             return Err(self.ask_about(task, open));

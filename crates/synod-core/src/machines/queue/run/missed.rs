@@ -10,23 +10,16 @@ use crate::rules::Rules;
 pub(super) const MISSED: &str = "it was cancelled, but became done before a call could raise that; undo its work yourself if the cancel must hold";
 
 impl Queues {
-    /// At a finish. True if the task is given back, so that its last pause raises its cancel.
-    ///
-    /// That happens once, because the pause may be shielded.
+    /// At a finish or a restart. True if the task is given back, so that its last pause raises its cancel.
     pub(in super::super) fn repeat_last_pause(
         &mut self,
         cx: &Context<'_>,
         task: Serial,
         out: &mut Out,
     ) -> bool {
-        let rules = cx.settings.rules();
-        if !(rules.repeats_last_pauses() && self.owes_cancel(task))
-            || self.course(task).has_repeated_pause
-            || cx.causes.is_some_and(|causes| causes.has_follow_ups)
-        {
+        let (Some(number), rules) = (self.pause_to_repeat(cx, task), cx.settings.rules()) else {
             return false;
-        }
-        let Some(number) = self.last_pause(task) else { return false };
+        };
         self.delete_step(task, number);
         self.with_course(task, |course| course.has_repeated_pause = true);
         self.note_underway(task, rules, false);
@@ -34,8 +27,14 @@ impl Queues {
         true
     }
 
-    /// The number of a sleep of no length that nothing has followed.
-    fn last_pause(&self, task: Serial) -> Option<u32> {
+    /// The number of a sleep of no length that nothing has followed. A replay that has passed it with a known cancel would do so again.
+    pub(in super::super) fn pause_to_repeat(&self, cx: &Context<'_>, task: Serial) -> Option<u32> {
+        if !(cx.settings.rules().repeats_last_pauses() && self.owes_cancel(task))
+            || self.course(task).has_repeated_pause
+            || cx.causes.is_some_and(|causes| causes.has_follow_ups)
+        {
+            return None;
+        }
         let (number, last) = self.steps_after(task, 0).next_back()?;
         let is_pause = last.kind == StepKind::Sleep && last.inside.is_none() && last.at == last.began;
         let is_newest = self.steps_after(task, 0).all(|(_, row)| row.order <= last.order);

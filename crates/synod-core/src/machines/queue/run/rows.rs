@@ -85,7 +85,7 @@ record! {
         batches: Vec<Box<str>>,
         /// Whether the failures that a fallback has replaced were left out when the others were reopened.
         has_spared: bool,
-        /// Whether its last pause was forgotten, so that it raises a cancel.
+        /// Whether its last pause was forgotten to raise a cancel, and no holder was interrupted since.
         has_repeated_pause: bool,
     }
     /// A payload in the log.

@@ -210,7 +210,7 @@ impl Queues {
     fn is_plainly_cancelled(&self, task: Serial) -> bool {
         let is_named = |extra: &Extra| extra.is_dropped && !extra.is_dismissed && extra.stopped_by.is_none();
         self.tables.extras.get(task).is_some_and(|extra| is_named(extra))
-            && !(self.has_labels(task) || self.has_grace(task) || self.course(task).is_strict)
+            && !(self.has_labels(task) || self.has_grace(task))
             && self.matter(task).is_none()
     }
 
