@@ -413,7 +413,7 @@ impl Rules {
         self.0 >= 34
     }
 
-    /// Several cancels that name a plain parent and all its children withdraw none of them.
+    /// Several cancels of one agent that name a plain parent and all its children withdraw none of them.
     pub fn resumes_plain_families(self) -> bool {
         self.0 >= 34
     }

@@ -181,12 +181,19 @@ def test_a_stopped_run_resumes_without_what_was_withdrawn(client: Client, seed: 
         history.settle()
         task = dice.choice([it for it in history.tasks() if it != top])
         events = [[top], [task], *[[]] * dice.randint(0, 2)]
+        who = dice.choice(["customer", "operator"])
         for tasks in dice.sample(events, len(events)):
             if tasks:
-                history.stop(tasks, FOR_GOOD, "cancel", *tasks)
+                history.stop(tasks, FOR_GOOD, "cancel", *tasks, "--as", who if tasks == [task] else "operator")
             else:
                 history.happen("outage")
-        history.stops[top].clear()
+        # Release 0.3 stops a whole family in that way, and gets it back.
+        children = [it.task for it in client.queue.list() if it.parent == top and it.queue != "timers"]
+        is_whole = who == "operator" and children == [task]
+        assert ("a retry can continue its children" in str(client.queue.why(top).because)) == is_whole
+        for back in [top, task] if is_whole else [top]:
+            history.stops[back].clear()
         history.command("retry", top)
         history.settle()
         history.check("")
+        assert (client.queue.show(task).state in OPEN) == is_whole, history.story()

@@ -205,6 +205,8 @@ record! {
         outlasts_retry: bool,
         /// Whether it is a child, and its last retry has not come from its parent.
         is_retried_alone: bool,
+        /// The first two agents that have cancelled it by its number or by a purge.
+        cancellers: Vec<Serial>,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

@@ -54,6 +54,7 @@ impl Queues {
             self.with_extra(task, |extra| {
                 (extra.is_dropped, extra.stopped_by) = (false, None);
                 (extra.is_dismissed, extra.outlasts_retry) = (false, false);
+                extra.cancellers.clear();
             });
         }
     }

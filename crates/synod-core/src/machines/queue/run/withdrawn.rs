@@ -42,6 +42,9 @@ impl Queues {
         let is_own = self.is_own_child(cx, task);
         let by = if is_own { Canceller::Parent } else { Canceller::Other };
         self.note_canceller(task, filter.map_or(by, Canceller::Filter), rules);
+        if filter.is_none() {
+            self.note_agent(cx, task);
+        }
         // This only cuts a compensation short, and the retry of the parent asks about that.
         let hurries = rules.follows_withdrawals()
             && cancel.force
@@ -108,6 +111,7 @@ impl Queues {
     pub(in super::super) fn note_unwanted(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) {
         let rules = cx.settings.rules();
         self.note_canceller(task, Canceller::Other, rules);
+        self.note_agent(cx, task);
         if rules.follows_lone_retries() {
             self.cancel_revived_unasked(task, cx.now(), cx.settings, out);
         }
@@ -185,15 +189,16 @@ impl Queues {
         let escaped = with_causes(failures, course.escaped.iter().copied());
         let mut others = failures.iter().filter(|it| !found.tasks.contains_key(&it.number));
         found.are_spared = if rules.follows_withdrawals() && self.state_of(task) == Some(State::Cancelled) {
+            let script = self.plain_canceller(task);
             let is_named = |it: &Failure| {
                 let row = opened.tables.steps.get(&(task, it.number));
                 row.and_then(StepRow::child).is_none_or(|child| {
-                    found.tasks.get(&it.number) == Some(&child) && self.is_plainly_cancelled(child)
+                    self.is_dismissed(child)
+                        || found.tasks.get(&it.number) == Some(&child)
+                            && self.plain_canceller(child) == script
                 })
             };
-            !(rules.resumes_plain_families()
-                && self.is_plainly_cancelled(task)
-                && failures.iter().all(is_named))
+            !(script.is_some() && failures.iter().all(is_named))
         } else if escaped.is_empty() {
             // An error of the program itself does not say which failures it means, and release 0.3 has repeated all.
             let is_child =
@@ -206,12 +211,23 @@ impl Queues {
         found
     }
 
-    /// Whether a task could be one of release 0.3, and was cancelled as there. A script then stops a tree task by task.
-    fn is_plainly_cancelled(&self, task: Serial) -> bool {
-        let is_named = |extra: &Extra| extra.is_dropped && !extra.is_dismissed && extra.stopped_by.is_none();
-        self.tables.extras.get(task).is_some_and(|extra| is_named(extra))
-            && !(self.has_labels(task) || self.has_grace(task))
-            && self.matter(task).is_none()
+    fn note_agent(&mut self, cx: &Context<'_>, task: Serial) {
+        let extra = self
+            .tables
+            .extras
+            .get(task)
+            .filter(|it| it.is_dropped && cx.settings.rules().resumes_plain_families());
+        if extra.is_some_and(|it| it.cancellers.len() < 2 && !it.cancellers.contains(&cx.caller.agent)) {
+            self.with_extra(task, |extra| extra.cancellers.push(cx.caller.agent));
+        }
+    }
+
+    /// The only agent that has cancelled a task that release 0.3 could have run. A script of that release stops a tree task by task.
+    fn plain_canceller(&self, task: Serial) -> Option<Serial> {
+        let extra = self.tables.extras.get(task)?;
+        let [agent] = extra.cancellers[..] else { return None };
+        let is_plain = !(self.has_labels(task) || self.has_grace(task)) && extra.matter.is_none();
+        (is_plain && !extra.is_dismissed && extra.stopped_by.is_none()).then_some(agent)
     }
 
     /// The withdrawn descendant that the retry of a dead task would continue, because it has died of nothing else.
