@@ -83,13 +83,34 @@ class Node:
         self.process.communicate()
 
 
+class SharedNode(Node):
+    """The node of most tests. It collects thousands of spaces, so a restart would outlast the patience of clients."""
+
+    def start(self) -> None:
+        assert not hasattr(self, "process"), "a test that restarts the node needs the mark `restarts`"
+        super().start()
+
+
 @pytest.fixture(scope="session")
-def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     for name in ("SYNOD_URL", "SYNOD_TOKEN", "SYNOD_SPACE", "SYNOD_AGENT"):
         os.environ.pop(name, None)
-    node = Node(tmp_path_factory.mktemp("node"))
+    node = SharedNode(tmp_path_factory.mktemp("node"))
     os.environ["SYNOD_DATA"] = str(node.data)
     yield node
+    node.kill()
+
+
+@pytest.fixture
+def node(shared_node: Node, request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    """The shared node, or a new one for a test with the mark `restarts`."""
+    if not request.node.get_closest_marker("restarts"):
+        yield shared_node
+        return
+    node = Node(tmp_path_factory.mktemp("node"))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("SYNOD_DATA", str(node.data))
+        yield node
     node.kill()
 
 

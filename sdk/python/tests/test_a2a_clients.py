@@ -68,6 +68,7 @@ def test_an_official_client_sends_streams_answers_and_cancels(client: Client, na
         assert json.loads(run(client, *CLIENTS[name](), A2A_URL=ann.url, A2A_TOKEN=ann.token)) == SEEN
 
 
+@pytest.mark.restarts
 def test_a_proxy_with_tls_and_a_path_changes_nothing(node: Node, client: Client, tmp_path: Path) -> None:
     location = MANUAL.read_text().split("```nginx\n")[1].split("```")[0].replace("http://127.0.0.1:7171", client.url)
     ann, trusted = Caller(client), str(certificate(tmp_path, "127.0.0.1")[0])

@@ -31,6 +31,7 @@ def said(task: Any) -> list[str]:
     return [f"{it['role'][5:]} {it['parts'][0]['text']}" for it in task["history"]]
 
 
+@pytest.mark.restarts
 def test_a_task_has_its_whole_history(client: Client, ann: Caller, node: Node) -> None:
     task, long = ann.send("review")["id"], "an answer to erase " * 100
     client.queue.park(*claim(client), "Which?", options=["main", "dev"], to="caller")
@@ -146,6 +147,7 @@ def test_a_sign_of_life_is_no_event(client: Client, ann: Caller) -> None:
 
 
 @pytest.mark.parametrize("cause", ["stop", "revoke"])
+@pytest.mark.restarts
 def test_an_unfinished_response_never_looks_finished(client: Client, ann: Caller, node: Node, cause: str) -> None:
     ann.token = json.loads(run(client, SYNOD, "agent", "token", "ada", "--json"))["token"]
     sent, space = message(), f"/v1/{client.space_name}"

@@ -24,6 +24,7 @@ from synod import AsyncClient, Client, Key
 
 
 @transports
+@pytest.mark.restarts
 def test_every_call_takes_effect_once_while_the_node_restarts(node: Node, client: Client, over: Any) -> None:
     def restart() -> None:
         for _ in range(3):
@@ -194,6 +195,7 @@ def test_a_node_that_hangs_costs_no_lease_on_another(node: Node, client: Client,
         other.kill()
 
 
+@pytest.mark.restarts
 def test_leaving_does_not_wait_long_for_the_node(node: Node, client: Client, caplog: pytest.LogCaptureFixture) -> None:
     with client.lock.hold("src/**"), client.election.lead("nightly"):
         node.kill()
@@ -310,6 +312,7 @@ def test_a_blob_from_a_pipe_is_whole(client: Client) -> None:
         assert client.blob.store(process.stdout).size == 540_000
 
 
+@pytest.mark.restarts
 def test_a_stream_goes_on_after_a_restart(node: Node, client: Client) -> None:
     client.topic.publish("news", 0)
     read = []

@@ -14,6 +14,7 @@ from synod._values.blake3 import blake3
 
 @pytest.mark.parametrize("blocks", [True, False])
 @pytest.mark.parametrize("cause", ["terminate", "kill", "revoke"])
+@pytest.mark.restarts
 def test_no_stream_or_wait_ends_as_if_complete(node: Node, client: Client, cause: str, blocks: bool) -> None:
     def write(number: int) -> None:
         client.kv.put(f"key{number}", number)

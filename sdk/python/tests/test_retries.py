@@ -146,6 +146,7 @@ def test_a_silent_stream_continues_at_the_next_address(
 
 
 @transports
+@pytest.mark.restarts
 def test_a_restart_costs_one_try(node: Node, client: Client, over: Any) -> None:
     client.kv.put("a", 1)
     once = over(client.with_options(patience=1))

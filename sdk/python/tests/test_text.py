@@ -271,6 +271,7 @@ def test_an_edit_that_a_restored_node_has_lost_is_sent_again(client: Client) -> 
     assert client.text.read("notes").content == copy.text == "Buy oat milk."
 
 
+@pytest.mark.restarts
 def test_follow(node: Node, client: Client) -> None:
     name = "synod.toml"
     client.text.write(name, content="")

@@ -79,6 +79,7 @@ def test_a_wrong_path_is_named(proxied: Client, over: Any) -> None:
 
 
 @transports
+@pytest.mark.restarts
 def test_a_node_that_is_away_is_tried_again(node: Node, proxied: Client, over: Any) -> None:
     node.kill()
     try:

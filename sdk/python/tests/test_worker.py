@@ -378,6 +378,7 @@ def test_a_worker_that_is_stopped_hands_back_what_it_holds(client: Client, tmp_p
     assert spent(client, task) == {"calls": 1}
 
 
+@pytest.mark.restarts
 def test_a_worker_waits_for_a_node_that_restarts(node: Any, client: Client, caplog: pytest.LogCaptureFixture) -> None:
     def waits() -> int:
         return sum("for the node: no node is running here" in record.getMessage() for record in caplog.records)
@@ -424,6 +425,7 @@ await new Synod().queue.work("work", async (task) => {
 
 
 @pytest.mark.parametrize("how", ["SIGKILL", "SIGSTOP"])
+@pytest.mark.restarts
 def test_a_worker_ends_while_the_node_is_away(node: Any, client: Client, tmp_path: Path, how: str) -> None:
     client = client.in_space(f"away-{how.lower()}")
     (tmp_path / "worker.py").write_text(ENDLESS_PYTHON)
@@ -482,6 +484,7 @@ await new Synod().queue.work("work", ({ body }) => new Promise((ok) => setTimeou
 """
 
 
+@pytest.mark.restarts
 def test_every_task_is_done_once_while_workers_and_node_are_killed(node: Any, client: Client, tmp_path: Path) -> None:
     (tmp_path / "worker.py").write_text(PYTHON)
     (tmp_path / "worker.mjs").write_text(TYPESCRIPT)
@@ -538,6 +541,7 @@ await lock.release();
 """
 
 
+@pytest.mark.restarts
 def test_a_stream_and_a_lock_in_typescript_go_on_after_restarts(node: Any, client: Client, tmp_path: Path) -> None:
     (tmp_path / "follow.mjs").write_text(FOLLOW)
     (tmp_path / "node_modules").mkdir()

@@ -24,7 +24,7 @@ ADAPTERS = [*PYTHON, "langgraph_thread", "vercel"]
 
 
 @pytest.fixture(scope="module")
-def desks(node: Any) -> Iterator[dict[str, Desk]]:
+def desks(shared_node: Any) -> Iterator[dict[str, Desk]]:
     made: dict[str, Desk] = {}
     yield made
     for one in made.values():
