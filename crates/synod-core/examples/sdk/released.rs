@@ -24,8 +24,7 @@ const ADDED: &[(&str, &str, &str)] = &[
     ("queue", "ExposeReply", "input_modes output_modes"),
     ("queue", "Cancel", "force selected_by"),
     ("queue", "Retry", "inside force children again keep selected_by"),
-    ("queue", "RetryReply", "skipped"),
-    ("queue", "RetryReply", "left"),
+    ("queue", "RetryReply", "skipped left"),
     ("queue", "Throttle", "causes"),
     (
         "queue",
@@ -69,7 +68,9 @@ const ADDED: &[(&str, &str, &str)] = &[
 
 /// The members with which a struct was released.
 pub fn members(machine: &str, name: &str, all: &[Member]) -> Vec<Member> {
-    let added = ADDED.iter().find(|row| (row.0, row.1) == (machine, name)).map_or("", |row| row.2);
+    let mut rows = ADDED.iter().filter(|row| (row.0, row.1) == (machine, name));
+    let added = rows.next().map_or("", |row| row.2);
+    assert!(rows.next().is_none(), "`{name}` of `{machine}` has two rows in ADDED; join them");
     all.iter().filter(|member| !added.split(' ').any(|name| name == member.name)).cloned().collect()
 }
 

@@ -110,7 +110,6 @@ record! { "The reply to `queue.retry`."
 RetryReply {
     tasks: Vec<u64> = "Tasks that will be tried again.",
     kept: Vec<u64> = "Tasks left unchanged: they had not ended, or were done.",
-    left: Vec<u64> = "Descendants that stay cancelled, because they had been retried without their parents; retry them again.",
 } }
 
 record! { "The reason for the pause, and whether to take back leased tasks."
