@@ -83,10 +83,14 @@ fn prepare(folder: &Path, version: &str, names: &[String], built: &Path) -> std:
     std::os::unix::fs::symlink(target().join("debug/synod"), built.join("synod"))
 }
 
-/// Compares the public Rust interface with that of the last release.
+/// Compares the public Rust interface with those of the last two releases; the last may be this very tree.
 pub fn interface() -> Outcome {
     SEMVER.provide()?;
-    let (version, commit) = releases().last().ok_or("xtask/releases.txt is empty")?;
+    let all: Vec<_> = releases().collect();
+    all.iter().rev().take(2).try_for_each(|(version, commit)| interface_of(version, commit))
+}
+
+fn interface_of(version: &str, commit: &str) -> Outcome {
     // Below 1.0 a new minor version may break anything, so the kind of release is given.
     let mut check =
         SEMVER.command(&["--baseline-rev", commit, "--release-type", "minor", "--color", "never"]);
@@ -102,10 +106,15 @@ pub fn interface() -> Outcome {
     Err(format!("the Rust interface does not pass the comparison with {version}; see the report above"))
 }
 
-/// The additions that no program of the SDK can notice, by lint and by file.
-const UNNOTICED: [(&str, &str); 1] = [
+/// The additions that no program of the SDK can notice, by lint and by file or item.
+const UNNOTICED: [(&str, &str); 5] = [
     // Programs fill these structs with `..Default::default()`.
     ("constructible_struct_adds_field:", "synod-client/src/verbs/full/"),
+    // Types of the node's log and refusals. No release of the SDK exports them.
+    ("constructible_struct_adds_field:", " Envelope.tracestate "),
+    ("constructible_struct_adds_field:", " Envelope.baggage "),
+    ("constructible_struct_adds_field:", " Envelope.parent "),
+    ("enum_variant_added:", " Reason:Cancelling "),
 ];
 
 /// Whether the report has findings, and only such additions.
