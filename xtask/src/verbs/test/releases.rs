@@ -87,6 +87,7 @@ fn prepare(folder: &Path, version: &str, names: &[String], built: &Path) -> std:
 pub fn interface() -> Outcome {
     SEMVER.provide()?;
     let all: Vec<_> = releases().collect();
+    all.last().ok_or("xtask/releases.txt is empty")?;
     all.iter().rev().take(2).try_for_each(|(version, commit)| interface_of(version, commit))
 }
 
