@@ -38,10 +38,21 @@ pub fn run(args: &[String]) -> Outcome {
 
 /// Runs type checker, linter and tests with the program that is built already.
 pub fn tests() -> Tally {
-    let checked = install(FOLDER).and_then(|()| npm_in(FOLDER, &["run", "--silent", "check"]));
+    let checked = generate_types()
+        .and_then(|()| install(FOLDER))
+        .and_then(|()| npm_in(FOLDER, &["run", "--silent", "check"]));
     let files = std::fs::read_dir(root().join(FOLDER).join("test")).into_iter().flatten().flatten();
     let files = files.map(|file| file.path()).filter(|file| file.to_string_lossy().ends_with(".test.js"));
     super::test::one(checked) + counted(node("debug").args(["--test", "--test-timeout=600000"]).args(files))
+}
+
+/// Writes the types of the replies, with the generator that is built already.
+fn generate_types() -> Outcome {
+    // It also writes the verbs of the SDKs. In the repository, that would hide stale files from their test.
+    let (scratch, types) = (target().join("generated"), format!("{FOLDER}/src/replies.d.ts"));
+    run::captured(Command::new(target().join("debug/examples/sdk")).arg(&scratch))?;
+    let copied = std::fs::copy(scratch.join(&types), root().join(&types));
+    copied.map(drop).map_err(|error| format!("cannot write {types}: {error}"))
 }
 
 fn node(build: &str) -> Command {

@@ -1,4 +1,5 @@
 // The types of requests and replies by their route, from those that replies.d.ts has of the catalogue.
+// That file is not in git: `cargo xtask console` and `cargo xtask docs` generate it.
 
 import type { Verbs } from "./replies.js";
 
