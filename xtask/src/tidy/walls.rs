@@ -82,8 +82,11 @@ const MAY: &[(&str, &[&str])] = &[
             "xxhash-rust",
         ],
     ),
-    ("synod-values", &["blake3", "memchr", "ropey", "serde", "serde_json", "unicode-normalization"]),
-    ("synod-log", &["crc32c", "rustix", "thiserror", "zstd"]),
+    (
+        "synod-values",
+        &["blake3", "data-encoding", "memchr", "ropey", "serde", "serde_json", "unicode-normalization"],
+    ),
+    ("synod-log", &["crc32c", "rand_xoshiro", "rustix", "thiserror", "zstd"]),
     ("xtask", &[]),
 ];
 
