@@ -37,12 +37,8 @@ pub fn load(data: &Path, name: &str) -> Result<PrivateKeySigner> {
 /// The key of an agent, which is created if there is none: a random one, or this secret in hexadecimal.
 pub fn create(data: &Path, name: &str, secret: Option<&str>) -> Result<PrivateKeySigner> {
     let not_a_key = |_| Error::Usage("the input is not a secret key; give 64 hexadecimal digits".to_owned());
-    let given = secret
-        .map(|secret| {
-            secret.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}').parse::<PrivateKeySigner>()
-        })
-        .transpose()
-        .map_err(not_a_key)?;
+    let given =
+        secret.map(|secret| secret.trim().parse::<PrivateKeySigner>()).transpose().map_err(not_a_key)?;
     let path = path(data, name);
     if !path.exists() {
         let key = given.clone().unwrap_or_else(PrivateKeySigner::random);

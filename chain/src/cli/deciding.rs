@@ -4,6 +4,7 @@ use super::Place;
 use super::proposing::listed;
 use alloy::primitives::Address;
 use serde_json::{Value, json};
+use std::io::Read;
 use synod_chain::kept::Kept;
 use synod_chain::proposal::Ballot;
 use synod_chain::rpc::Rpc;
@@ -13,10 +14,19 @@ use synod_chain::{Error, Result, keys, votes};
 use synod_client::{Key, Space};
 
 pub fn key(place: &Place, import: bool) -> Result {
-    let secret = import.then(|| std::io::read_to_string(std::io::stdin()).unwrap_or_default());
+    let secret = import.then(input).transpose()?;
     let account = keys::create(&place.data(), place.agent()?, secret.as_deref())?.address().to_string();
     super::print(if place.json { json!({"account": account}).to_string() } else { account });
     Ok(())
+}
+
+/// The text on standard input.
+fn input() -> Result<String> {
+    let mut bytes = Vec::new();
+    let read = std::io::stdin().read_to_end(&mut bytes);
+    read.map_err(|error| Error::Usage(format!("cannot read standard input: {error}")))?;
+    let text = synod_values::text::decode(&bytes).map(String::from);
+    text.map_err(|why| Error::Usage(format!("standard input {why}; save it as UTF-8")))
 }
 
 pub async fn register(place: &Place, external: Option<Address>) -> Result {

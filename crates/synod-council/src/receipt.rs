@@ -51,7 +51,7 @@ impl Receipt {
 
     /// Reads what [`Receipt::line`] wrote.
     pub fn read(text: &str) -> Option<Receipt> {
-        let kept: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()?;
+        let kept: Value = serde_json::from_str(text).ok()?;
         let signature = |pair: &Value| Some((public_key(pair[0].as_str()?)?, unhex(pair[1].as_str()?)?));
         Some(Receipt {
             call: STANDARD.decode(kept["request"].as_str()?).ok()?,

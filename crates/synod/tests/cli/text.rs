@@ -67,7 +67,6 @@ fn saved(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("with a byte-order mark", format!("\u{feff}{windows}").into()),
         ("UTF-16, as PowerShell writes it", [&b"\xff\xfe"[..], &little].concat()),
         ("UTF-16, big endian", [&b"\xfe\xff"[..], &big].concat()),
-        ("UTF-16 without a mark", little),
     ]
 }
 
@@ -96,24 +95,30 @@ fn files_are_read_as_people_save_them() {
         }
     }
     assert_eq!(house.json(&["kv", "get", "k"])["value"], json!({"name": "héron"}));
-    assert_eq!(house.json(&["queue", "stats", "q"])["ready"], 40);
+    assert_eq!(house.json(&["queue", "stats", "q"])["ready"], 32);
     let list = house.json(&["queue", "list", "q"]);
     let bodies: Vec<&Value> = list["tasks"].as_array().unwrap().iter().map(|task| &task["body"]).collect();
-    assert_eq!(bodies, [&json!("héron"), &json!(1.1)].repeat(20));
+    assert_eq!(bodies, [&json!("héron"), &json!(1.1)].repeat(16));
 }
 
 #[test]
 fn a_file_that_cannot_be_read_is_told_how_to_be_saved() {
     let house = House::open();
-    std::fs::write(house.path().join("file"), b"{\"kv.put\":\n{\"key\":\"h\xe9ron\"}}").unwrap();
-    for words in [&["txn", "file"][..], &["pipeline", "define", "file"], &["queue", "push-all", "q", "@file"]]
-    {
-        let said = house.run(words);
-        assert_eq!(said.exit, 2, "{words:?}: {said:?}");
-        assert!(said.err.contains("file is not UTF-8: byte 0xE9 in line 2; save it as UTF-8"), "{said:?}");
+    for (saved, cause) in [
+        (&b"{\"kv.put\":\n{\"key\":\"h\xe9ron\"}}"[..], "is not UTF-8: byte 0xE9 in line 2"),
+        (b"{\0}\0", "has zero bytes, as in binary data, UTF-32, or UTF-16 without a byte-order mark"),
+    ] {
+        std::fs::write(house.path().join("file"), saved).unwrap();
+        for words in
+            [&["txn", "file"][..], &["pipeline", "define", "file"], &["queue", "push-all", "q", "@file"]]
+        {
+            let said = house.run(words);
+            assert_eq!(said.exit, 2, "{words:?}: {said:?}");
+            assert!(said.err.contains(&format!("file {cause}; save it as UTF-8")), "{said:?}");
+        }
+        let bytes = house.run(&["queue", "push", "q", "@file"]);
+        assert!(bytes.exit == 0 && bytes.err.contains("sent as bytes; if it is text, save it"), "{bytes:?}");
     }
-    let bytes = house.run(&["queue", "push", "q", "@file"]);
-    assert!(bytes.exit == 0 && bytes.err.contains("sent as bytes; if it is text, save it"), "{bytes:?}");
     let line = house.fed(&["txn", "-"], b"{\"kv.put\":{\"key\":\"k\",\"value\":1}}\r\n{\"kv.put\" 1}\r\n");
     assert!(line.exit == 2 && line.err.contains("line 2"), "{line:?}");
 }

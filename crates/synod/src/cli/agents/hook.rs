@@ -40,8 +40,8 @@ use super::clients::Client;
 use super::setup;
 use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::Failure;
+use crate::cli::common::input;
 use crate::cli::common::runtime::quick;
-use crate::cli::verbs::words;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
 use std::io::IsTerminal;
@@ -191,8 +191,7 @@ fn read_event(client: Option<Client>) -> Result<Option<Event>, Failure> {
     if std::io::stdin().is_terminal() {
         return Ok(None);
     }
-    let text = words::limited(std::io::stdin().lock(), "standard input")?;
-    let text = synod_core::text::decode(&text).unwrap_or_else(|_| String::from_utf8_lossy(&text));
+    let text = input::text("-")?;
     match Event::read(&text, client) {
         None if !text.trim().is_empty() => {
             Err(Failure::usage("standard input is not a JSON object; give the files as arguments instead"))

@@ -45,7 +45,7 @@ pub fn name(file: &str) -> &str {
 }
 
 /// Reads everything, at most [`INPUT_MAX`] bytes.
-pub fn limited(from: impl Read, name: &str) -> Result<Vec<u8>, Failure> {
+fn limited(from: impl Read, name: &str) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     let read = from.take(INPUT_MAX + 1).read_to_end(&mut bytes);
     read.map_err(|error| Failure::usage(format!("cannot read {name}: {error}")))?;

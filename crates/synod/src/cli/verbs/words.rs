@@ -20,8 +20,6 @@ use synod_core::machines::dollars;
 use synod_core::record::{Field, Kind};
 use synod_core::text;
 
-pub use crate::cli::common::input::limited;
-
 /// The JSON object for `spec`.
 pub fn object(spec: &Spec, matches: &ArgMatches) -> Result<String, Failure> {
     let mut members = Vec::new();
@@ -192,10 +190,11 @@ pub fn payload(name: &str, word: &str) -> Result<String, Failure> {
             }
         }),
         Err(why) => {
-            if text::is_code_page(&bytes) {
-                let name = grammar::spelling(name);
-                eprintln!("synod: `{name}` {why}; sent as bytes; if it is text, {}", input::SAVE);
-            }
+            eprintln!(
+                "synod: `{}` {why}; sent as bytes; if it is text, {}",
+                grammar::spelling(name),
+                input::SAVE
+            );
             Ok(format!("{}:{}", quoted(&format!("{name}_base64")), quoted(&STANDARD.encode(&bytes))))
         }
     }

@@ -168,9 +168,8 @@ fn words(name: &str) -> Vec<String> {
     words
 }
 
-/// Parses JSON, also after a byte-order mark. Some clients cut a text within a character, which leaves an unpaired surrogate; it is replaced.
+/// Parses JSON. Some clients cut a text within a character, which leaves an unpaired surrogate; it is replaced.
 fn parsed(text: &str) -> Option<Value> {
-    let text = text.trim_start_matches('\u{feff}');
     serde_json::from_str(text).ok().or_else(|| serde_json::from_str(&paired(text)).ok())
 }
 
@@ -327,10 +326,10 @@ mod tests {
     }
 
     #[test]
-    fn unpaired_surrogates_and_a_byte_order_mark_are_accepted() {
+    fn unpaired_surrogates_are_accepted() {
         for half in [r"\ud83d", r"\ude00", r"\ud83d\ud83d\ude00", r"\\\ud83dx", r"\ud83d\n"] {
             let text = format!(
-                "\u{feff}{{\"tool_name\":\"Write\",\"tool_input\":{{\"path\":\"/r/é\",\"content\":\"{half}\"}}}}"
+                "{{\"tool_name\":\"Write\",\"tool_input\":{{\"path\":\"/r/é\",\"content\":\"{half}\"}}}}"
             );
             assert_eq!(edits(&text).1, ["/r/é"], "{half}");
         }

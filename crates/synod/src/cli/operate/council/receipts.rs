@@ -2,6 +2,7 @@
 
 use super::setup::present;
 use crate::cli::common::exit::{Exit, Failure};
+use crate::cli::common::input;
 use crate::cli::common::place::Place;
 use crate::cli::show::{harmless, note};
 use serde_json::{Value, json};
@@ -47,16 +48,10 @@ pub(super) async fn print(home: &Home, client: &Client, index: u64) -> Result<Ex
 }
 
 pub(super) async fn verify(place: &Place, client: &Client, file: &str) -> Result<Exit, Failure> {
-    let bytes = if file == "-" {
-        std::io::read_to_string(std::io::stdin()).map(Into::into)
-    } else {
-        std::fs::read(file)
-    };
-    let bytes = bytes.map_err(|error| Failure::usage(format!("cannot read {file}: {error}")))?;
-    let receipt = str::from_utf8(&bytes)
-        .ok()
-        .and_then(Receipt::read)
-        .ok_or_else(|| untrusted("it is not a receipt"))?;
+    let bytes = input::bytes(file)?;
+    let text =
+        synod_core::text::decode(&bytes).map_err(|why| untrusted(format!("{} {why}", input::name(file))))?;
+    let receipt = Receipt::read(&text).ok_or_else(|| untrusted("it is not a receipt"))?;
     let receipt = renewed(client, &receipt).await?.unwrap_or(receipt);
     let proven = receipt.check(&client.roll()).map_err(untrusted)?;
     let (index, outcome, text) = match &proven.said {
