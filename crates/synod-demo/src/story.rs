@@ -133,14 +133,9 @@ impl Story {
 }
 
 /// Milliseconds from the start of the run to a time such as `2026-01-01T12:00:00.123Z`.
-/// Only the time of day is used, because no run takes half a day.
 pub fn since(start_ms: u64, time: &str) -> Option<u64> {
-    const DAY_MS: u64 = 86_400_000;
-    let mut parts = time.get(11..)?.trim_end_matches('Z').split(':').map(|part| part.parse::<f64>().ok());
-    let (hours, minutes, seconds) = (parts.next()??, parts.next()??, parts.next()??);
-    let of_day = (((hours * 60.0 + minutes) * 60.0 + seconds) * 1_000.0).round() as u64;
-    let since = (of_day + DAY_MS - start_ms % DAY_MS) % DAY_MS;
-    Some(if since > DAY_MS / 2 { 0 } else { since })
+    let ms = u64::try_from(time.parse::<jiff::Timestamp>().ok()?.as_millisecond()).ok()?;
+    Some(ms.saturating_sub(start_ms))
 }
 
 #[cfg(test)]

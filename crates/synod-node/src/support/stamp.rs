@@ -16,23 +16,9 @@ pub fn stamp(ms: u64) -> String {
     format!("{:.3}", at.unwrap_or(Timestamp::MAX))
 }
 
-/// Parses `2026-01-31T10:52:00Z`, with or without a fraction, to milliseconds since 1970; `None` for anything else. Only UTC is accepted.
+/// Parses a time with its offset, such as `2026-01-31T10:52:00Z`, to milliseconds since 1970. A time without one could be meant as local.
 pub fn read(text: &str) -> Option<u64> {
-    let (date, time) = text.strip_suffix(['Z', 'z'])?.split_once(['T', 't'])?;
-    let mut date = date.splitn(3, '-').map(digits);
-    let (year, month, day) = (date.next()??, date.next()??, date.next()??);
-    let (time, fraction) = time.split_once('.').unwrap_or((time, "0"));
-    let mut time = time.splitn(3, ':').map(digits);
-    let (hour, minute, second) = (time.next()??, time.next()??, time.next()??);
-    if second > 60 || fraction.len() > 9 {
-        return None;
-    }
-    let ms = digits(format!("{fraction:0<3}").get(..3)?)?;
-    let [month, day, hour, minute] = [month, day, hour, minute].map(|part| i8::try_from(part).ok());
-    let minute =
-        jiff::civil::DateTime::new(year.try_into().ok()?, month?, day?, hour?, minute?, 0, 0).ok()?;
-    let since = minute.duration_since(jiff::civil::date(1970, 1, 1).into());
-    Some(u64::try_from(since.as_millis()).ok()? + second * 1_000 + ms)
+    text.parse::<Timestamp>().ok()?.as_millisecond().try_into().ok()
 }
 
 /// Parses a time as ISO 8601 and its relatives write it: with any offset, or without one (then UTC), also a date alone.
@@ -41,10 +27,6 @@ pub fn read_any(text: &str) -> Option<u64> {
     let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
     let at = pieces.to_numeric_offset().unwrap_or(Offset::UTC).to_timestamp(local).ok()?;
     at.as_millisecond().try_into().ok()
-}
-
-fn digits(text: &str) -> Option<u64> {
-    (!text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())).then(|| text.parse().ok())?
 }
 
 #[cfg(test)]
@@ -63,11 +45,11 @@ mod tests {
         }
         assert_eq!(read("2025-12-31T23:59:59.5Z"), Some(1_767_225_599_500));
         assert_eq!(read("2025-12-31T23:59:59Z"), Some(1_767_225_599_000));
+        assert_eq!(read("2026-01-01T00:59:59+01:00"), Some(1_767_225_599_000));
         for bad in [
             "",
             "2025-12-31",
             "2025-12-31T23:59:59",
-            "2025-12-31T23:59:59+01:00",
             "2025-13-01T00:00:00Z",
             "2025-02-29T00:00:00Z",
             "2024-04-31T00:00:00Z",
@@ -75,5 +57,14 @@ mod tests {
         ] {
             assert_eq!(read(bad), None, "{bad}");
         }
+    }
+
+    #[test]
+    fn other_programs_may_leave_out_the_offset_or_the_time() {
+        for text in ["2026-01-31T10:52:00.000000000Z", "2026-01-31T02:52:00-08:00", "2026-01-31 10:52:00"] {
+            assert_eq!(read_any(text), Some(1_769_856_720_000), "{text}");
+        }
+        assert_eq!(read_any("2026-01-31"), Some(1_769_817_600_000));
+        assert_eq!(["tomorrow", "", "0001-01-01T00:00:00Z", "2026-13-01"].map(read_any), [None; 4]);
     }
 }

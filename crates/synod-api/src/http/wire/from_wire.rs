@@ -236,7 +236,7 @@ fn parse_at(text: &str) -> Result<At, No> {
         Some(time) => number("at", time).map(At::Time),
         None if text.contains('T') => synod_node::support::stamp::read(text).map(At::Time).ok_or_else(|| {
             let shown: String = text.chars().take(40).collect();
-            invalid(format!("`at` takes an index or a time in UTC that exists, not `{shown}`; send a time as 2026-01-31T10:52:00Z"))
+            invalid(format!("`at` takes an index or a time that exists, with its offset, not `{shown}`; send a time as 2026-01-31T10:52:00Z"))
         }),
         None => number("at", text).map(At::Index),
     }

@@ -3,6 +3,7 @@
 use super::exit::Failure;
 use clap::builder::{IntoResettable, StyledStr};
 use clap::{Arg, ArgAction, ArgMatches};
+use jiff::{Span, SpanRelativeTo};
 
 /// `--NAME VALUE`.
 pub fn option(name: &'static str, value: &'static str, about: impl IntoResettable<StyledStr>) -> Arg {
@@ -88,17 +89,12 @@ pub fn milliseconds(name: &str, word: &str) -> Result<u64, Failure> {
     })
 }
 
-/// Milliseconds from `1500`, `30s`, `5m`, `2h`, `1d` or `250ms`.
+/// Milliseconds from `1500`, or from a duration such as `250ms`, `30s`, `1h30m` or `1d`.
 pub fn span(word: &str) -> Option<u64> {
-    let digits = word.find(|c: char| !c.is_ascii_digit()).unwrap_or(word.len());
-    let (number, unit) = word.split_at(digits);
-    let unit = match unit {
-        "" | "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(unit)
+    // Without a unit at its end, jiff would read the time of day `10:52:00` as a duration.
+    if !word.ends_with(char::is_alphabetic) {
+        return word.parse().ok();
+    }
+    let span = word.parse::<Span>().ok()?.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?;
+    span.as_millis().try_into().ok().filter(|_| span.subsec_nanos() % 1_000_000 == 0)
 }

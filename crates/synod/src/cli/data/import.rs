@@ -8,12 +8,11 @@
 //! Importing again is safe: the transaction that imports an item also creates the key `imported/SOURCE/ID`, and fails if it exists.
 //! The key remains after the task has ended and was removed; `synod kv list imported/` lists all imported items.
 //!
-//! Modules: `beads` issues as tasks · `order` dependency order and cycles · `agent_mail` messages · `when` timestamps in other formats.
+//! Modules: `beads` issues as tasks · `order` dependency order and cycles · `agent_mail` messages.
 
 mod agent_mail;
 mod beads;
 mod order;
-mod when;
 
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};

@@ -1,9 +1,7 @@
 //! Times for people: "3 s ago", "in 29 s", and RFC 3339 for distant dates.
 
-use synod_node::stamp;
-
 pub use synod_core::span::{about as span, bytes, exact};
-pub use synod_node::stamp::{now_ms as now, stamp as rfc3339};
+pub use synod_node::stamp::{now_ms as now, read, stamp as rfc3339};
 
 /// Whether a number is a timestamp: names of durations end with their unit, and serial numbers stay below the year 2001 in milliseconds.
 pub fn is_time(name: &str, number: u64) -> bool {
@@ -39,16 +37,6 @@ pub fn short(ms: u64) -> String {
         7_200_000..172_800_000 => format!("{} h", ms / 3_600_000),
         _ => format!("{} d", ms / 86_400_000),
     }
-}
-
-/// Milliseconds since 1970 of an RFC 3339 time in any zone; `None` for anything else.
-pub fn read(text: &str) -> Option<u64> {
-    if text.ends_with(['Z', 'z']) {
-        return stamp::read(text);
-    }
-    // A time without a zone could be meant as local.
-    let has_zone = text.rsplit_once(['T', 't']).is_some_and(|(_, clock)| clock.contains(['+', '-']));
-    stamp::read_any(text).filter(|_| has_zone)
 }
 
 #[cfg(test)]

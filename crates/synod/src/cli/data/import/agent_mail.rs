@@ -6,7 +6,6 @@
 //! Each recipient gets the message from its original sender, with the thread as correlation, in the order of writing; an inbox there lists the newest first.
 //! The caller must be allowed to act as the senders; admins are.
 
-use super::when::when;
 use super::{Bad, ImportOptions, Progress, Summary, imported, note, send};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
@@ -17,6 +16,7 @@ use clap::ArgMatches;
 use serde_json::{Value, json};
 use synod_core::name;
 use synod_core::rules::{NEWEST, Rules};
+use synod_node::stamp;
 
 /// The name of the source in keys.
 const SOURCE: &str = "agent-mail";
@@ -167,7 +167,7 @@ fn read(message: &Value, to: Option<&str>) -> Result<Vec<Letter>, String> {
     let subject = word(&["subject"]).map(|subject| show::within(subject, SUBJECT_MAX));
     let written = ["created_ts", "created", "created_at"].into_iter().map(|name| &message[name]);
     let written = written.into_iter().find(|written| !written.is_null()).unwrap_or(&Value::Null);
-    let at = (when(written), id.parse().ok());
+    let at = (written.as_str().and_then(stamp::read_any), id.parse().ok());
     let body = json!({"text": body, "written": written, "importance": word(&["importance"])});
     Ok(recipients
         .into_iter()

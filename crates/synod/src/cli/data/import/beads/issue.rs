@@ -3,12 +3,12 @@
 //! The statuses of beads are matched in any letter case.
 //! Custom statuses of a project count as closed if they mean that the work is done, otherwise as open; both are reported.
 
-use super::super::when::when;
 use crate::cli::common::json::items;
 use serde_json::Map;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
+use synod_node::stamp;
 
 /// Queue priorities of P0 to P4; the default is P2.
 const PRIORITIES: [u8; 5] = [220, 160, 100, 60, 20];
@@ -129,12 +129,13 @@ pub fn read(json: &str, line: usize) -> Result<Line, String> {
     }
     let priority = priority(&raw["priority"])
         .ok_or_else(|| format!("{id} has the priority {}; it is 0 to 4", raw["priority"]))?;
-    let defer = match &raw["defer_until"] {
-        Value::Null => None,
-        // The zero time of Go.
-        Value::String(text) if text.is_empty() || text.starts_with("0001-") => None,
-        said => Some(when(said).ok_or(format!("{id} is deferred until {said}, which is not a time"))?),
-    };
+    let until = &raw["defer_until"];
+    let defer = until.as_str().and_then(stamp::read_any);
+    if defer.is_none() && is_set(until) {
+        return Err(format!(
+            "{id} is deferred until {until}, which is not a time such as 2026-01-31T10:52:00Z"
+        ));
+    }
     let edges = edges(&raw).ok_or_else(|| format!("a dependency of {id} has no `depends_on_id`"))?;
     let (fate, own) =
         if gone { (Fate::Out("tombstones left out"), None) } else { fate(&raw, &status, defer) };
@@ -143,7 +144,7 @@ pub fn read(json: &str, line: usize) -> Result<Line, String> {
         fate,
         priority,
         defer,
-        updated: when(&raw["updated_at"]),
+        updated: raw["updated_at"].as_str().and_then(stamp::read_any),
         cut: edges.is_empty() && raw["dependency_count"].as_u64().is_some_and(|count| count > 0),
         edges,
         going: matches!(&*status, "in_progress" | "hooked"),
@@ -215,11 +216,16 @@ fn fate(raw: &Value, status: &str, defer: Option<u64>) -> (Fate, Option<String>)
         "deferred" if defer.is_none() => Fate::Away("deferred without a date and left out"),
         "open" | "in_progress" | "hooked" | "blocked" | "deferred" | "" => Fate::Open,
         own => {
-            let done = DONE.contains(&own) || when(&raw["closed_at"]).is_some();
+            let done = DONE.contains(&own) || is_set(&raw["closed_at"]);
             return (if done { Fate::Closed } else { Fate::Open }, Some(own.to_owned()));
         }
     };
     (fate, None)
+}
+
+/// Whether a field has a time: it is neither absent, empty, nor the zero time of Go.
+fn is_set(time: &Value) -> bool {
+    !time.is_null() && time.as_str().is_none_or(|text| !text.is_empty() && !text.starts_with("0001-"))
 }
 
 /// The task's body: the fields about the work, the title before long ones.
