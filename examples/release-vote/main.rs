@@ -71,7 +71,7 @@ fn token() -> String {
     let mut bytes = [0u8; 32];
     let read = std::fs::File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut bytes));
     read.expect("the system has random bytes");
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    blake3::Hash::from_bytes(bytes).to_string()
 }
 
 /// Runs the example; returns what went wrong, if anything.

@@ -192,7 +192,7 @@ fn sign(vote: &mut Value, space: &str, opened: &Value, voter: &str, key: &Key) -
     let terms = *blake3::Hash::from_hex(opened["terms"].as_str().unwrap_or_default())?.as_bytes();
     let (ballot, round) = (number("ballot")?, number("round")?);
     let statement = Statement { space, ballot, round, terms, choice: "yes", voter };
-    let signature = key.sign(&statement.bytes()).map(|byte| format!("{byte:02x}")).concat();
+    let signature = synod_core::vote::hex(&key.sign(&statement.bytes()));
     (vote["round"], vote["terms"]) = (opened["round"].clone(), opened["terms"].clone());
     (vote["key"], vote["signature"]) = (json!(key.did()), json!(signature));
     Ok(())

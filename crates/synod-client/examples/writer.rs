@@ -6,6 +6,8 @@
 
 use std::time::Duration;
 use synod_client::{Error, Options, Synod};
+use synod_rig::random::Dice;
+use synod_values::hex::hex;
 
 /// The longest text that it makes.
 const LENGTH_MAX: u64 = 2_000;
@@ -17,11 +19,9 @@ async fn main() -> Result<(), Error> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [name, numbers @ ..] = &words[..] else { panic!("usage: writer NAME COUNT SEED WRITERS") };
     let numbers: Vec<u64> = numbers.iter().map(|number| number.parse().expect("a number")).collect();
-    let [count, mut random, writers] = numbers[..] else { panic!("usage: writer NAME COUNT SEED WRITERS") };
-    let mut below = |limit: u64| {
-        random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (random >> 33) % limit
-    };
+    let [count, seed, writers] = numbers[..] else { panic!("usage: writer NAME COUNT SEED WRITERS") };
+    let mut dice = Dice(seed);
+    let mut below = |limit| dice.below(limit);
     let space = std::env::var("SYNOD_SPACE").unwrap_or_else(|_| "default".to_owned());
     let space = Synod::connect(Options { patience: PATIENCE, ..Options::from_env() })?.space(&space);
     let mut copy = space.text().copy(name).await?;
@@ -44,7 +44,6 @@ async fn main() -> Result<(), Error> {
     }
     space.text().sync(&mut copy).await?;
     let digest = ring::digest::digest(&ring::digest::SHA256, copy.text().as_bytes());
-    let digest: String = digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
-    println!("{digest} {}", copy.version());
+    println!("{} {}", hex(digest.as_ref()), copy.version());
     Ok(())
 }

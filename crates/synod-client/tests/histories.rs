@@ -12,21 +12,13 @@
 
 use serde_json::{Value, json};
 use synod_client::{DocCopy, Edit, Rule, Step};
+use synod_rig::random::Dice;
 use synod_values::edit::transform;
 
 const HISTORIES: u64 = 10_000;
 const PER_LINE: u64 = 100;
 
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) % limit
-    }
-}
-
-fn value(rule: Rule, random: &mut Random) -> Value {
+fn value(rule: Rule, random: &mut Dice) -> Value {
     let n = random.below(41) as i64 - 20;
     match rule {
         Rule::Count | Rule::Sum | Rule::Max | Rule::Min => json!(n),
@@ -43,7 +35,7 @@ fn value(rule: Rule, random: &mut Random) -> Value {
 
 /// The texts of all copies at the end of a history.
 fn history(seed: u64) -> String {
-    let mut random = Random(seed);
+    let mut random = Dice(seed);
     let mut copies: Vec<DocCopy> = ["heron@laptop", "wren@phone", "robin@😀"]
         .iter()
         .map(|actor| DocCopy::new("d", actor).unwrap())
@@ -80,7 +72,7 @@ fn histories_end_as_recorded() {
     let line = |n: u64| {
         let texts: String = (n * PER_LINE..(n + 1) * PER_LINE).map(history).collect();
         let digest = ring::digest::digest(&ring::digest::SHA256, texts.as_bytes());
-        digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
+        synod_values::hex::hex(digest.as_ref())
     };
     let now: Vec<String> = (0..lines).map(line).collect();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../sdk/histories.txt");
@@ -92,7 +84,7 @@ fn histories_end_as_recorded() {
 }
 
 /// An edit of a text with this many characters.
-fn edit(random: &mut Random, mut left: u64) -> Edit {
+fn edit(random: &mut Dice, mut left: u64) -> Edit {
     let steps = (0..random.below(6)).map(|_| {
         let (what, n) = (random.below(3), random.below(left.min(4) + 1));
         left -= if what == 0 { 0 } else { n };
@@ -105,7 +97,7 @@ fn edit(random: &mut Random, mut left: u64) -> Edit {
     steps.collect()
 }
 
-fn text(random: &mut Random, limit: u64) -> String {
+fn text(random: &mut Dice, limit: u64) -> String {
     (0..random.below(limit)).map(|_| ['a', 'b', 'é', '\n', '漢'][random.below(5) as usize]).collect()
 }
 
@@ -120,7 +112,7 @@ fn steps(edit: &Edit) -> Value {
 
 #[test]
 fn edits_of_texts_are_transformed_as_recorded() {
-    let mut random = Random(20);
+    let mut random = Dice(20);
     let pair = |_| {
         let text = text(&mut random, 12);
         let length = text.chars().count() as u64;

@@ -60,9 +60,9 @@ proptest! {
     fn a_log_without_some_of_its_payloads_folds_to_the_same(dice in lives(), seed in any::<u64>(), cut in any::<prop::sample::Index>()) {
         let life = live(&dice);
         let log = &life.world.log;
-        let mut n = seed;
+        let mut erased = synod_rig::random::Dice(seed);
         let thin: Vec<Vec<u8>> = log.iter().map(|bytes| {
-            let thin = erase(bytes, |_| { n = n.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1); n >> 62 != 0 });
+            let thin = erase(bytes, |_| erased.below(4) != 0);
             thin.unwrap_or_else(|| bytes.clone())
         }).collect();
         let (mut whole, mut fold) = (Fold::new(), Fold::new());

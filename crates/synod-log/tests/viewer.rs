@@ -83,7 +83,7 @@ fn a_viewer_reads_at_random_positions_while_the_log_grows() {
     let dir = tempfile::tempdir().unwrap();
     let mut log = open(dir.path());
     let mut viewer = Viewer::open(dir.path()).unwrap();
-    let mut at = 7u64;
+    let mut dice = synod_rig::random::Dice(7);
     for round in 1..=40u64 {
         for n in (round - 1) * 100 + 1..=round * 100 {
             log.append(entry(n), Class::Normal).unwrap();
@@ -92,9 +92,7 @@ fn a_viewer_reads_at_random_positions_while_the_log_grows() {
             }
         }
         for _ in 0..50 {
-            // A fixed pseudo-random order.
-            at = at.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-            let wanted = (at >> 33) % (round * 100) + 1;
+            let wanted = dice.below(round * 100) + 1;
             let Read::Entries(found) = viewer.read(Position(wanted), 1).unwrap() else { panic!() };
             assert_eq!(found[0].position, Position(wanted));
             assert_eq!(&found[0].entry[..], entry(wanted));

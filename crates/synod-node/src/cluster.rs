@@ -312,7 +312,7 @@ impl Cluster {
     /// Asks the others for a member that joined while this node was away.
     pub async fn vouch(&self, certificate: &[u8; 32]) -> Option<u64> {
         let is_former = self.facts().has_replaced(certificate);
-        let path = format!("/peer/member/{}", crate::support::hex::hex(certificate));
+        let path = format!("/peer/member/{}", synod_core::vote::hex(certificate));
         for (_, member) in
             self.others().into_iter().filter(|(id, _)| !is_former && self.contacts.of(*id).answers)
         {

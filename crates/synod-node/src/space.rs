@@ -550,7 +550,7 @@ impl Space {
         self.publish().unwrap_or_else(|Fatal(what)| panic!("{what}"));
         let fold = &self.parts.replica.fold;
         fold.check();
-        (fold.index().0, crate::support::hex::hex(&fold.save().1))
+        (fold.index().0, synod_core::vote::hex(&fold.save().1))
     }
 
     /// The number of tasks ever pushed to a queue.

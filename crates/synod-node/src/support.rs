@@ -2,7 +2,6 @@
 
 pub mod address;
 pub mod files;
-pub mod hex;
 pub mod line;
 pub mod mutex;
 pub mod pinned;

@@ -1,5 +1,6 @@
 //! A small mutation fuzzer for the parsers of the network. Its cases follow from the seeds, so a failure repeats.
 
+use crate::random::Dice;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Instant;
 
@@ -23,12 +24,11 @@ const WORDS: [&[u8]; 14] = [
     b"18446744073709551616",
 ];
 
-struct Dice(u64);
+struct Mutator(Dice);
 
-impl Dice {
+impl Mutator {
     fn below(&mut self, end: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) as usize % end
+        self.0.below(end as u64) as usize
     }
 
     fn mutate(&mut self, case: &mut Vec<u8>, seeds: &[&[u8]]) {
@@ -49,7 +49,7 @@ impl Dice {
 /// Calls `check` with changed seeds, and with a length for the pieces in which they arrive.
 pub fn run(seeds: &[&[u8]], mut check: impl FnMut(&[u8], usize)) {
     let seconds = std::env::var("SYNOD_FUZZ_SECONDS").ok().and_then(|it| it.parse().ok()).unwrap_or(0);
-    let (began, mut dice, mut cases) = (Instant::now(), Dice(1), 0);
+    let (began, mut dice, mut cases) = (Instant::now(), Mutator(Dice(1)), 0);
     while cases < CASES || began.elapsed().as_secs() < seconds {
         let mut case = seeds[dice.below(seeds.len())].to_vec();
         (0..dice.below(5)).for_each(|_| dice.mutate(&mut case, seeds));

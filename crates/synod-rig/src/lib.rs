@@ -5,6 +5,7 @@
 pub mod fuzz;
 pub mod http;
 mod process;
+pub mod random;
 pub mod servers;
 
 pub use process::{Running, clean_command};

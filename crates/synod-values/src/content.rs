@@ -25,7 +25,7 @@
 
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{Digest, Payload};
-use crate::hex::{hex, unhex, unhex_bytes};
+use crate::hex::{hex, unhex};
 use crate::list::distinct;
 use crate::record::{Kind, Typed};
 use blake3::hazmat::{HasherExt, Mode, max_subtree_len, merge_subtrees_non_root, merge_subtrees_root};
@@ -79,7 +79,7 @@ pub fn meant(listed: &Digest) -> Option<(Digest, Digest)> {
 fn hashes_in(text: &str) -> impl Iterator<Item = (usize, Digest, u8)> {
     let bytes = text.as_bytes();
     text.match_indices(SCHEME).filter_map(move |(at, _)| {
-        let hash = unhex_bytes(bytes.get(at + SCHEME.len()..at + NAME_LEN)?)?;
+        let hash = unhex(text.get(at + SCHEME.len()..at + NAME_LEN)?)?;
         let next = bytes.get(at + NAME_LEN).copied().unwrap_or_default();
         (!next.is_ascii_alphanumeric()).then_some((at, hash, next))
     })

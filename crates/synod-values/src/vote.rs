@@ -289,8 +289,8 @@ mod tests {
                 "{{\"ballot\":17,\"choice\":\"yes\",\"domain\":\"synod/ballot/vote/1\",\"round\":1,\"space\":\"s-1\",\"terms\":\"{terms}\",\"voter\":\"h\u{e9}ron\"}}"
             )
         );
-        assert_eq!(unhex::<32>(&terms), Some([0xab; 32]));
-        assert_eq!(unhex::<32>("ab"), None);
-        assert_eq!(unhex::<1>("AB"), None, "only lower case is valid");
+        assert_eq!(unhex::<[u8; 32]>(&terms), Some([0xab; 32]));
+        assert_eq!(unhex::<[u8; 32]>("ab"), None);
+        assert_eq!(unhex::<[u8; 1]>("AB"), None, "only lower case is valid");
     }
 }

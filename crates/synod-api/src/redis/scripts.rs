@@ -9,7 +9,7 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::collections::HashMap;
 use std::sync::Mutex;
 use synod_core::machines::redis::{self, Op};
-use synod_node::support::hex::hex;
+use synod_core::vote::hex;
 use synod_node::support::mutex::locked;
 
 /// The most scripts to remember. Clients load a forgotten one again.

@@ -5,6 +5,7 @@ use crate::catalogue;
 use crate::codec::{Wire, put_bytes, put_varint};
 use crate::content;
 use crate::entry::{JSON, RAW, Request};
+use crate::hex::unhex;
 use crate::ids::NUMBER_MAX;
 use crate::record::{Field, Kind};
 use crate::refusal::{self, Refusal};
@@ -282,16 +283,7 @@ impl Encoder<'_> {
 
     fn hex(&self, field: &Field, raw: &str) -> Result<Vec<u8>, Refusal> {
         let text: String = parse(field, raw, "bytes in hexadecimal")?;
-        (text.len().is_multiple_of(2) && text.bytes().all(|digit| digit.is_ascii_hexdigit()))
-            .then(|| {
-                (0..text.len())
-                    .step_by(2)
-                    .map(|at| u8::from_str_radix(&text[at..at + 2], 16))
-                    .collect::<Result<_, _>>()
-                    .ok()
-            })
-            .flatten()
-            .ok_or_else(|| wrong(field, "bytes in hexadecimal"))
+        unhex(&text.to_ascii_lowercase()).ok_or_else(|| wrong(field, "bytes in hexadecimal"))
     }
 
     /// Encodes commands within a command: a count, then each with its length.

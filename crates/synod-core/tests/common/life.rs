@@ -93,8 +93,7 @@ impl Seed {
     /// The numbers for the next step.
     pub fn dice(&mut self) -> Dice {
         std::array::from_fn(|_| {
-            // Knuth's MMIX constants; the high half is random enough for this.
-            self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            self.0 = synod_rig::random::next_random(self.0);
             (self.0 >> 32) as u32
         })
     }

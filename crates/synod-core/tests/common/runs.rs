@@ -1,13 +1,12 @@
 //! Random commands for failed and nested steps, keys, questions, grace periods and restarts.
 
 use serde_json::{Value, json};
+use synod_rig::random::Dice;
 
 /// A command about a task, whether or not it makes sense now.
-pub fn command(mut dice: u64, queue: &str, (task, fence): (u64, u64), other: u64) -> (&'static str, Value) {
-    let mut roll = |sides: u64| {
-        dice = dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (dice >> 33) % sides
-    };
+pub fn command(seed: u64, queue: &str, (task, fence): (u64, u64), other: u64) -> (&'static str, Value) {
+    let mut dice = Dice(seed);
+    let mut roll = |sides| dice.below(sides);
     let [a, b, c] = [(); 3].map(|()| roll(3) == 0);
     let (name, inside, ms) = (format!("s{}", roll(2)), (roll(4) == 0).then_some("s0#1"), 1 + roll(4_000));
     let (verb, mut fields) = match roll(22) {

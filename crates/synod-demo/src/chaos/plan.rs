@@ -135,8 +135,8 @@ impl Plan {
         }
         let name = point.to_string();
         let mixed =
-            name.bytes().fold(self.seed, |mixed, byte| Random(mixed ^ u64::from(byte)).below(u64::MAX));
-        let mut random = Random(mixed);
+            name.bytes().fold(self.seed, |mixed, byte| Random::new(mixed ^ u64::from(byte)).below(u64::MAX));
+        let mut random = Random::new(mixed);
         // Of 1000 requests, this many get a fault; the most important ones more often.
         let (chance, weights) = match self.profile {
             //                     late 503 cut lose repeat restart pause kill node

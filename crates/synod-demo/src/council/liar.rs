@@ -59,7 +59,9 @@ fn tell<T>(lie: &str, told: T) -> T {
 impl Liar {
     /// Random numbers that depend only on the seed and on these bytes.
     fn dice(&self, about: &[u8]) -> Random {
-        Random(about.iter().fold(self.seed, |sum, byte| Random(sum ^ u64::from(*byte)).below(u64::MAX)))
+        Random::new(
+            about.iter().fold(self.seed, |sum, byte| Random::new(sum ^ u64::from(*byte)).below(u64::MAX)),
+        )
     }
 
     /// A transfer that was carried out or refused before.

@@ -113,7 +113,7 @@ async fn trade(council: &Council, liars: usize, rounds: u64, seed: u64, issued: 
     // Two liars can also stop the council, or split its history.
     let patience = if liars == 1 { PATIENCE } else { Duration::from_millis(500) };
     let trader = async |nth: usize| -> Result {
-        let (real, mut dice) = (council.client(nth), Random(seed.wrapping_add(nth as u64)));
+        let (real, mut dice) = (council.client(nth), Random::new(seed.wrapping_add(nth as u64)));
         let only_liar = Roll { members: vec![real.roll().members[LIAR].clone()], ..real.roll() };
         let naive = Client::new(real.identity.clone(), only_liar);
         for round in 0..rounds {

@@ -90,7 +90,7 @@ impl Task {
 
 /// Draws the list; each task comes after its dependencies. A seed gives the same list on every machine.
 pub fn draw(seed: u64, tasks: u32) -> Vec<Task> {
-    let mut random = Random(seed ^ 0x0066_6c65_6574);
+    let mut random = Random::new(seed ^ 0x0066_6c65_6574);
     let areas = (tasks as usize / 8).clamp(2, AREAS.len());
     let shift = random.below(AREAS.len() as u64) as usize;
     let area = |n: usize| AREAS[(n % areas + shift) % AREAS.len()];

@@ -130,7 +130,7 @@ pub async fn run(options: Options) -> Result<bool> {
 /// The phases and tasks in which two agents are killed: an edit, and a merge before or after it is recorded.
 /// Other tasks depend on both tasks.
 fn deaths(plan: &[Task], seed: u64) -> [(&'static str, u32); 2] {
-    let mut random = Random(seed ^ 0x0064_6561_7468);
+    let mut random = Random::new(seed ^ 0x0064_6561_7468);
     let awaited = |task: &&Task| !task.sweep() && plan.iter().any(|other| other.after.contains(&task.n));
     let mut tasks: Vec<u32> = plan.iter().filter(awaited).map(|task| task.n).collect();
     let mut draw = || tasks.remove(random.below(tasks.len() as u64) as usize);

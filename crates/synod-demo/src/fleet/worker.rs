@@ -70,7 +70,7 @@ impl Config {
 
     /// Sleeps for a part of the duration of this task, which is 0.5 to 1.5 times the pace.
     pub fn think(&self, n: u32, part: f64) {
-        let length = 0.5 + Random(self.seed ^ u64::from(n) << 32).below(1_000) as f64 / 1_000.0;
+        let length = 0.5 + Random::new(self.seed ^ u64::from(n) << 32).below(1_000) as f64 / 1_000.0;
         std::thread::sleep(self.pace.mul_f64(length * part));
     }
 

@@ -188,7 +188,7 @@ fn output(git: &mut Command) -> io::Result<String> {
 /// Generates a repository, for use outside of one: five people change four parts of a program, mostly their own part.
 pub fn generate(dir: &Path) -> io::Result<()> {
     let (people, parts) = (["Ada", "Bo", "Cleo", "Dev", "Edda"], ["server", "client", "storage", "docs"]);
-    let (mut stream, mut random) = (String::new(), Random(1));
+    let (mut stream, mut random) = (String::new(), Random::new(1));
     for n in 0..240 {
         let part = random.below(4) as usize;
         let who = if random.below(4) > 0 { people[part] } else { people[random.below(5) as usize] };

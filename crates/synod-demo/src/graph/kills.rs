@@ -17,7 +17,7 @@ pub fn processor(n: u32) -> String {
 
 /// All kills: time in milliseconds, and process.
 pub fn plan(seed: u64, workers: u32, length: Duration) -> impl Iterator<Item = (u64, String)> {
-    let mut random = Random(seed);
+    let mut random = Random::new(seed);
     (0..).flat_map(move |n| round(&mut random, workers, n * length.as_millis() as u64, length))
 }
 
@@ -48,7 +48,7 @@ mod tests {
     fn a_round_has_all_kills_with_time_between_them() {
         let length = Duration::from_secs(17);
         for seed in 0..100 {
-            let draw = || round(&mut Random(seed), 3, 17_000, length);
+            let draw = || round(&mut Random::new(seed), 3, 17_000, length);
             let kills = draw();
             assert_eq!(kills, draw(), "the same seed gives the same plan");
             assert!(kills.windows(2).all(|two| two[1].0 >= two[0].0 + 500) && kills[16].0 < 34_000);
@@ -58,6 +58,6 @@ mod tests {
             }
             assert!(kills.iter().any(|(_, name)| name == "processor-3"));
         }
-        assert_ne!(round(&mut Random(1), 3, 0, length), round(&mut Random(2), 3, 0, length));
+        assert_ne!(round(&mut Random::new(1), 3, 0, length), round(&mut Random::new(2), 3, 0, length));
     }
 }

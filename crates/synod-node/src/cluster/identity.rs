@@ -2,11 +2,11 @@
 
 use crate::common::fault::refused;
 use crate::support::files::{found, write_durably};
-use crate::support::hex::{hex, unhex};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 use std::path::Path;
+use synod_core::vote::{hex, unhex};
 use synod_raft::Member;
 
 /// The file in the data directory. It belongs to one machine, so backups do not contain it.

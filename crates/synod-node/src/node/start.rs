@@ -21,7 +21,6 @@ use crate::space::upkeep::checkpointer::Order;
 use crate::space::{Fatal, Setup, Space};
 use crate::store::damage::{consistency, repairs};
 use crate::store::seal::Seal;
-use crate::support::hex::hex;
 use crate::support::random;
 use std::path::Path;
 use std::sync::atomic::Ordering::Relaxed;
@@ -31,6 +30,7 @@ use synod_core::entry::{RAW, Request};
 use synod_core::fold::FOLD_VERSION;
 use synod_core::machines::space as verbs;
 use synod_core::settings;
+use synod_core::vote::hex;
 use synod_log::Log;
 
 /// The arguments for opening a space.

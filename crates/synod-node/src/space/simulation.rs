@@ -81,7 +81,7 @@ impl World {
     /// Three replicas, or sometimes a single node.
     fn new(seed: u64, bug: Bug) -> World {
         crate::support::random::SEEDED.set(Some(seed << 20));
-        let mut chance = Chance(seed);
+        let mut chance = Chance::new(seed);
         let alone = bug == Bug::AnswersBeforeTheFlush || (bug == Bug::None && chance.one_in(5));
         let mut world = World::of(if alone { 1 } else { 3 }, chance, bug);
         let handle = world.runtime.handle().clone();

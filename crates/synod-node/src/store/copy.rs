@@ -35,12 +35,12 @@ pub use restore::{Restored, restore, restored};
 pub use crate::support::stamp::now_ms as now;
 
 use crate::common::fault::StartError;
-use crate::support::hex::hex;
 use crate::support::random;
 use serde::{Deserialize, Serialize};
 use std::sync::LazyLock;
 use synod_core::ids::Index;
 use synod_core::lineage::Lineage;
+use synod_core::vote::hex;
 
 /// Identifies this process: files are known to be append-only just while one node runs.
 pub(crate) static LIFE: LazyLock<String> =

@@ -15,7 +15,6 @@
 use super::damage::repairs;
 use crate::common::fault::StartError;
 use crate::support::files::{create_private_dir, found, sync_dir, wipe_all, write_durably};
-use crate::support::hex::hex;
 use crate::support::mutex::locked;
 use crate::support::random;
 use std::fs::{self, File, OpenOptions, Permissions};
@@ -25,6 +24,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
+use synod_core::vote::hex;
 
 /// The fixed length of `node.json` in bytes, without the newline.
 const ANNOUNCED: usize = 255;

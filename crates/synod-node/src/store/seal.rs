@@ -18,7 +18,6 @@
 
 use crate::common::fault::{AskError, Fault};
 use crate::support::files::write_durably;
-use crate::support::hex::hex;
 use crate::support::mutex::locked;
 use crate::support::random;
 use base64::Engine;
@@ -32,6 +31,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use synod_core::endpoint::SEALED;
 use synod_core::refusal::{self, Refusal};
+use synod_core::vote::{hex, unhex};
 
 /// The prefix of a secret in the Standard Webhooks format.
 pub(crate) const SECRET: &str = "whsec_";
@@ -179,7 +179,7 @@ impl Seal {
 
     fn read(&self) -> io::Result<[u8; 32]> {
         let text = fs::read_to_string(&self.path)?;
-        let key = synod_core::vote::unhex(&text.trim().to_ascii_lowercase());
+        let key = unhex(&text.trim().to_ascii_lowercase());
         // Remove permissions that a copy of the file may have added.
         fs::set_permissions(&self.path, Permissions::from_mode(0o600))?;
         key.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "not 32 bytes in hexadecimal"))

@@ -36,11 +36,8 @@ fn content(journal: &Journal) -> Content {
 
 #[test]
 fn a_journal_is_the_same_after_a_crash() {
-    let mut seed = 7_u64;
-    let mut below = |bound: u64| {
-        seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (seed >> 33) % bound
-    };
+    let mut dice = synod_rig::random::Dice(7);
+    let mut below = |bound| dice.below(bound);
     let mut disk = SimulatedDisk::new();
     let (mut journal, mut writer) = open(&disk);
     let (mut term, mut next, mut removed) = (1, 0, 0);

@@ -1,16 +1,15 @@
 //! Tests of edits with random texts.
 
 use super::*;
+use synod_rig::random::Dice;
 
-/// Random numbers from a seed.
-struct Dice(u64);
+/// Random texts and edits.
+trait Texts {
+    fn text(&mut self, length: u64) -> String;
+    fn edit(&mut self, text: &str) -> Edit;
+}
 
-impl Dice {
-    fn below(&mut self, bound: u64) -> u64 {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) % bound
-    }
-
+impl Texts for Dice {
     fn text(&mut self, length: u64) -> String {
         (0..length).map(|_| ['a', 'b', 'é', '\n', ' ', '𝄞', '漢'][self.below(7) as usize]).collect()
     }

@@ -172,7 +172,7 @@ impl Checked<'_> {
         let (_, key) = self.member(voter)?;
         let statement =
             Statement { space: self.space, ballot: self.terms.ballot, round, terms, choice, voter };
-        let good = unhex::<64>(signature)
+        let good = unhex::<[u8; 64]>(signature)
             .is_some_and(|signature| (self.verify)(&key, &statement.bytes(), &signature));
         if good {
             return Ok(());
@@ -242,7 +242,7 @@ impl Checked<'_> {
             pair.get(name).and_then(Value::as_str).ok_or_else(|| format!("a contradiction has no `{name}`"))
         };
         let round = pair.get("round").and_then(Value::as_u64).ok_or("a contradiction has no `round`")?;
-        let terms = unhex::<32>(word("terms")?).ok_or("the terms of a contradiction are no digest")?;
+        let terms = unhex::<[u8; 32]>(word("terms")?).ok_or("the terms of a contradiction are no digest")?;
         let (voter, first, second) = (word("voter")?, word("first")?, word("second")?);
         if first == second {
             return Err(format!(

@@ -1,13 +1,14 @@
 //! Hash tables. The judge is `kv` in one space: a table must answer as it does.
 
 use crate::common::client::{Answer, Client};
-use crate::common::{block, files, next_random, until};
+use crate::common::{block, files, until};
 use crate::house::House;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use synod_client::verbs::kv;
 use synod_core::catalogue;
+use synod_rig::random::next_random;
 
 /// A node with the table `t`, and a client with the owner's token.
 fn table(shards: u32) -> (House, Client) {

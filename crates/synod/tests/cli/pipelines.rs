@@ -169,13 +169,8 @@ fn outputs_are_there_exactly_once_whatever_is_killed() {
     let long = is_long();
     let (items, kills) = if long { (200, 100) } else { (24, 12) };
     let mut house = review();
-    let mut dice = 0x2545_f491_4f6c_dd1du64;
-    let mut roll = move |n: u64| {
-        dice ^= dice << 13;
-        dice ^= dice >> 7;
-        dice ^= dice << 17;
-        dice % n
-    };
+    let mut dice = synod_rig::random::Dice(1);
+    let mut roll = |sides| dice.below(sides);
     let begun: Vec<(String, u64)> = (0..items)
         .map(|_| {
             let size = roll(6);

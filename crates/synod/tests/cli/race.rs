@@ -1,12 +1,13 @@
 //! Many processes campaign for one election while they are killed and paused: every index has at most one leader, and a paused leader that wakes up late is refused.
 
 use crate::common::child::Running;
-use crate::common::{block, is_long, next_random};
+use crate::common::{block, is_long};
 use crate::house::{House, until};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::os::unix::process::CommandExt;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
+use synod_rig::random::next_random;
 
 /// Stands for the election, and while it leads says so in a topic, only under its term. It never steps down, and does not look whether it still leads.
 const CANDIDATE: &str = r#"

@@ -1,10 +1,11 @@
 //! Schedules from the command line and the SDK, and their ticks while nodes are killed.
 
-use crate::common::{block, is_long, next_random};
+use crate::common::{block, is_long};
 use crate::house::{House, until};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 use synod_client::When;
+use synod_rig::random::next_random;
 
 #[test]
 fn a_command_line_becomes_a_schedule_and_shows_its_next_ticks() {

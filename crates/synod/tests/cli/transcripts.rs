@@ -1,9 +1,10 @@
 //! Transcripts: generated conversations against a model, their text, their limits, and the filters that find a run.
 
-use crate::common::{block, file_holds, files, next_random};
+use crate::common::{block, file_holds, files};
 use crate::house::House;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use synod_rig::random::next_random;
 
 fn send(house: &House, verb: &str, fields: Value) -> Result<Value, synod_client::Error> {
     let text = block(house.space().request("queue", verb).body(fields.to_string()).send())?;

@@ -67,11 +67,6 @@ pub fn block<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap().block_on(work)
 }
 
-/// The next state of a seeded random number generator. Only its upper bits are good.
-pub fn next_random(state: u64) -> u64 {
-    state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407)
-}
-
 /// The `node.json` of a data directory; null if there is none.
 pub fn about(data: &Path) -> Value {
     serde_json::from_slice(&fs::read(data.join("node.json")).unwrap_or_default()).unwrap_or_default()

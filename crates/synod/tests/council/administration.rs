@@ -5,6 +5,7 @@
 use super::rig::{Council, OWNERS, Payer, address};
 use serde_json::Value;
 use synod_council::quorum;
+use synod_rig::random::Dice;
 
 #[derive(Clone, Copy, Debug)]
 enum Step {
@@ -29,7 +30,7 @@ struct World {
     council: Council,
     /// The model: the members, and which of them run.
     owners: Vec<Owner>,
-    dice: u64,
+    dice: Dice,
     machines: usize,
 }
 
@@ -39,8 +40,7 @@ fn can_decide(owners: &[Owner]) -> bool {
 
 impl World {
     fn below(&mut self, end: usize) -> usize {
-        self.dice = self.dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.dice >> 33) as usize % end
+        self.dice.below(end as u64) as usize
     }
 
     fn running(&self) -> Vec<String> {
@@ -161,7 +161,7 @@ fn run(seed: u64) {
     use Step::*;
     eprintln!("seed {seed}");
     let owners = OWNERS.map(|name| Owner { name: name.into(), machine: name.into(), is_up: true }).into();
-    let mut world = World { council: Council::running(), owners, dice: seed, machines: 0 };
+    let mut world = World { council: Council::running(), owners, dice: Dice(seed), machines: 0 };
     world.council.admit("heron");
     world.decide("issue credits ada/heron 1000000");
     let (payer, mut receipts) = (Payer::start(world.council.space("heron")), Vec::new());

@@ -6,7 +6,7 @@
 use crate::actor::{on, send_and_leave};
 use crate::common::client::{Client, bytes, find, response};
 use crate::common::process::{Process, verify_clean};
-use crate::common::{is_long, next_random, turn, until};
+use crate::common::{is_long, turn, until};
 use crate::ledger::{Ledger, Verdict, export};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
+use synod_rig::random::next_random;
 
 /// State that the threads share.
 struct Stage {

@@ -8,14 +8,8 @@ const PART: usize = 1 << 20;
 
 /// Pseudo-random bytes.
 fn bytes(len: usize) -> Vec<u8> {
-    let mut x = 0x9E37_79B9_7F4A_7C15u64;
-    let mut next = || {
-        x ^= x << 13;
-        x ^= x >> 7;
-        x ^= x << 17;
-        x as u8 & 0x7F
-    };
-    (0..len).map(|_| next()).collect()
+    let mut dice = synod_rig::random::Dice(1);
+    (0..len).map(|_| dice.below(128) as u8).collect()
 }
 
 fn name(bytes: &[u8]) -> String {

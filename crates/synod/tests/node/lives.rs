@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use synod::node::clock::Source;
 use synod::node::{AskError, At};
+use synod_core::vote::hex;
 
 /// Pushes bodies until a checkpoint has been made, and returns the newest index.
 fn fill(bed: &Bed) -> u64 {
@@ -187,10 +188,6 @@ fn spaces_are_separate_and_survive_a_restart() {
     let other = bed.node().handle("other").unwrap();
     assert_eq!(field_of(&ask(&other, "queue.stats", r#"{"queue":"q"}"#), "ready"), 1);
     assert!(bed.ask("queue.queues", "{}").contains("\"queues\":[]"));
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// A clock by which each flush takes 100 ms.

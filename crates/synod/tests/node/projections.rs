@@ -1,10 +1,10 @@
 //! Projections compared with independently computed sums: during appends, after restarts, truncation and deletion, and as of earlier indexes.
 
 use super::bed::*;
-use crate::common::next_random;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use synod::node::{AskError, At};
+use synod_rig::random::next_random;
 
 /// An event of the test, with its index.
 #[derive(Clone, Debug)]

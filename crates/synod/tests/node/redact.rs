@@ -117,8 +117,7 @@ fn has_outcomes_of_log(bed: &Bed) -> bool {
         next = last.position.next();
         found.iter().for_each(|found| assert!(fold.apply(&found.entry).is_ok()));
     }
-    let hex: String = fold.outcomes().iter().map(|byte| format!("{byte:02x}")).collect();
-    shown["outcomes"] == hex
+    shown["outcomes"] == synod_core::vote::hex(&fold.outcomes())
 }
 
 #[test]

@@ -13,7 +13,7 @@
 use crate::common::child::{Running, Tested};
 use crate::common::client::Client;
 use crate::common::process::{Process, exported, verify_clean};
-use crate::common::{is_long, next_random, turn, until};
+use crate::common::{is_long, turn, until};
 use crate::race_judge::judge;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -22,6 +22,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
+use synod_rig::random::Dice;
 
 const RACERS: usize = 64;
 const DATA: &str = "SYNOD_TEST_RACE_DATA";
@@ -42,15 +43,6 @@ const NAMES: [&str; 10] = [
     "*.toml",
     "a.toml",
 ];
-
-struct Dice(u64);
-
-impl Dice {
-    fn roll(&mut self, sides: u64) -> u64 {
-        self.0 = next_random(self.0);
-        (self.0 >> 33) % sides
-    }
-}
 
 #[test]
 fn of_sixty_four_racers_never_two_hold_the_same() {
@@ -79,12 +71,12 @@ fn of_sixty_four_racers_never_two_hold_the_same() {
                 )
                 .yes();
         }
-        let victim = dice.roll(RACERS as u64) as usize;
-        if dice.roll(3) == 0 {
+        let victim = dice.below(RACERS as u64) as usize;
+        if dice.below(3) == 0 {
             kills += u64::from(field.kill(victim, kills));
         } else {
             let span =
-                Duration::from_millis(if dice.roll(2) == 0 { 50 } else { LEASE_MS + 300 + dice.roll(800) });
+                Duration::from_millis(if dice.below(2) == 0 { 50 } else { LEASE_MS + 300 + dice.below(800) });
             stops += u64::from(field.racers[victim].stop(span));
         }
         field.wake();
@@ -256,12 +248,12 @@ impl Runner<'_> {
     fn turn(&mut self) -> std::io::Result<()> {
         self.client.speak_as(self.name);
         // After a stop the answer is `gone` if the session has ended, and `stale` because of the fence if it has not.
-        let ttl_ms = if self.dice.roll(2) == 0 { LEASE_MS } else { 60_000 };
+        let ttl_ms = if self.dice.below(2) == 0 { LEASE_MS } else { 60_000 };
         let join = json!({"name": self.name, "instance": "only", "ttl_ms": ttl_ms});
         let joined = self.client.command("agent/join", None, &join)?;
         self.client.speak_as(joined.json["handle"].as_str().unwrap_or_default());
         loop {
-            let done = if self.dice.roll(2) == 0 { self.task() } else { self.lock() }?;
+            let done = if self.dice.below(2) == 0 { self.task() } else { self.lock() }?;
             if done == "gone" {
                 return Ok(());
             }
@@ -269,7 +261,7 @@ impl Runner<'_> {
     }
 
     fn task(&mut self) -> std::io::Result<String> {
-        let session = self.dice.roll(2) == 0;
+        let session = self.dice.below(2) == 0;
         let mut claim = json!({"queue": "race", "wait_ms": 200, "session": session});
         if !session {
             claim["lease_ms"] = LEASE_MS.into();
@@ -282,11 +274,12 @@ impl Runner<'_> {
     }
 
     fn lock(&mut self) -> std::io::Result<String> {
-        let names: BTreeSet<&str> =
-            (0..1 + self.dice.roll(3)).map(|_| NAMES[self.dice.roll(NAMES.len() as u64) as usize]).collect();
+        let names: BTreeSet<&str> = (0..1 + self.dice.below(3))
+            .map(|_| NAMES[self.dice.below(NAMES.len() as u64) as usize])
+            .collect();
         let mut acquire =
-            json!({"names": names, "shared": self.dice.roll(4) == 0, "wait_ms": self.dice.roll(3) * 200});
-        match self.dice.roll(2) {
+            json!({"names": names, "shared": self.dice.below(4) == 0, "wait_ms": self.dice.below(3) * 200});
+        match self.dice.below(2) {
             0 => acquire["session"] = true.into(),
             _ => acquire["ttl_ms"] = LEASE_MS.into(),
         }
@@ -309,7 +302,7 @@ impl Runner<'_> {
 
     /// Simulates work; a worker that is stopped here comes too late.
     fn dawdle(&mut self) {
-        std::thread::park_timeout(Duration::from_millis(self.dice.roll(20)));
+        std::thread::park_timeout(Duration::from_millis(self.dice.below(20)));
     }
 }
 

@@ -171,7 +171,7 @@ impl Server {
             ["keep"] => members_only().map(|()| cluster.keep_leading()).map(|()| Vec::new())?,
             ["member", shown] => {
                 members_only()?;
-                let id = synod_node::support::hex::unhex(shown).and_then(|shown| cluster.member_with(&shown));
+                let id = synod_core::vote::unhex(shown).and_then(|shown| cluster.member_with(&shown));
                 serde_json::to_vec(&id).map_err(unavailable)?
             }
             ["facts"] => {

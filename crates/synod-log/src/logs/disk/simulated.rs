@@ -7,6 +7,8 @@
 //!
 //! Sectors of 512 bytes are written atomically, as disks guarantee. Each sector of a write survives or fails alone.
 
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{Rng, SeedableRng};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -135,7 +137,7 @@ impl SimulatedDisk {
     /// The disk after a crash at this point: a new disk, without locks, limits or another crash.
     pub fn after_crash(&self, survival: Survival) -> SimulatedDisk {
         let state = self.lock();
-        let mut random = Random(match survival {
+        let mut random = SplitMix64::seed_from_u64(match survival {
             Survival::Some(seed) => seed,
             _ => 0,
         });
@@ -143,7 +145,7 @@ impl SimulatedDisk {
             Survival::Everything => state.live.clone(),
             Survival::Nothing => state.kept.clone(),
             Survival::Some(_) => {
-                let through = random.roll(state.renames.len() as u64 + 1) as usize;
+                let through = (random.next_u64() % (state.renames.len() as u64 + 1)) as usize;
                 through.checked_sub(1).map_or(&state.kept, |last| &state.renames[last]).clone()
             }
         };
@@ -157,7 +159,7 @@ impl SimulatedDisk {
 }
 
 impl Inode {
-    fn survive(&self, survival: Survival, random: &mut Random) -> Inode {
+    fn survive(&self, survival: Survival, random: &mut SplitMix64) -> Inode {
         let bytes = match survival {
             Survival::Nothing => self.kept.clone(),
             Survival::Everything => self.live.clone(),
@@ -174,11 +176,11 @@ impl Inode {
 }
 
 /// Writes a random selection of the sectors of one write.
-fn keep_some(bytes: &mut Vec<u8>, offset: usize, written: &[u8], random: &mut Random) {
+fn keep_some(bytes: &mut Vec<u8>, offset: usize, written: &[u8], random: &mut SplitMix64) {
     let mut at = 0;
     while at < written.len() {
         let piece = (SECTOR - (offset + at) % SECTOR).min(written.len() - at);
-        if random.roll(2) == 1 {
+        if random.next_u64() % 2 == 1 {
             put(bytes, offset + at, &written[at..at + piece]);
         }
         at += piece;
@@ -191,19 +193,6 @@ fn put(bytes: &mut Vec<u8>, offset: usize, written: &[u8]) {
         bytes.resize(end, 0);
     }
     bytes[offset..end].copy_from_slice(written);
-}
-
-/// A small random generator (splitmix64): the same seed gives the same crash.
-struct Random(u64);
-
-impl Random {
-    fn roll(&mut self, sides: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % sides
-    }
 }
 
 impl State {

@@ -9,7 +9,6 @@
 use super::copying::Remote;
 use crate::cluster::Cluster;
 use crate::support::files::{create_private_dir, wipe_all};
-use crate::support::hex::hex;
 use crate::support::mutex::locked;
 use crate::support::random;
 use crate::support::task::thread;
@@ -19,6 +18,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use synod_core::vote::hex;
 use synod_raft::Member;
 
 pub const FOLDER: &str = "arrivals";

@@ -4,7 +4,6 @@
 
 use crate::cluster::identity::Identity;
 use crate::support::files::write_durably;
-use crate::support::hex::{hex, unhex};
 use crate::support::random;
 use crate::support::stamp::now_ms;
 use base64::Engine as _;
@@ -12,6 +11,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
+use synod_core::vote::{hex, unhex};
 use synod_raft::Member;
 
 /// The file with the hashes of secrets and their ends, one per line.

@@ -243,7 +243,7 @@ impl Moving {
 /// Runs one seed, and returns how many copies were deleted.
 fn run(seed: u64, bug: Bug) -> Result<usize, String> {
     crate::support::random::SEEDED.set(Some(seed << 20));
-    let world = World::of(MACHINES_MAX, Chance(seed), bug);
+    let world = World::of(MACHINES_MAX, Chance::new(seed), bug);
     let handle = world.runtime.handle().clone();
     let _in_runtime = handle.enter();
     let has = (0..MACHINES_MAX).map(|nth| if nth < 3 { Has::Row } else { Has::Nothing }).collect();

@@ -49,7 +49,7 @@ impl Sequencer for Missed {
 
 /// A machine with real files.
 fn machine() -> Machine {
-    let mut machine = Machine::new(0, &mut Chance(1));
+    let mut machine = Machine::new(0, &mut Chance::new(1));
     machine.config.logs = Config::new(machine.dir.path()).logs;
     machine
 }

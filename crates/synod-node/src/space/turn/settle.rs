@@ -8,9 +8,9 @@ use crate::space::{
     Erasure, Fatal, GROWTH_MIN, Job, Made, MarkedUnder, Order, REST_MAX, REST_MIN, RESTS, Space, Unreleased,
 };
 use crate::store::checkpoints::SavedCheckpoint;
-use crate::support::hex::hex;
 use crate::support::mutex::locked;
 use std::time::Duration;
+use synod_core::vote::hex;
 use synod_log::{Delivered, Position};
 
 /// How many digests are kept for members that compare them later.

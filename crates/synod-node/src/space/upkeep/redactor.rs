@@ -26,13 +26,13 @@ use crate::space::shared::Shared;
 use crate::store::checkpoints;
 use crate::store::history::retained::Draft;
 use crate::support::files::{found, write_durably};
-use crate::support::hex::{hex, unhex};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use synod_core::entry::{self, Asked, Digest};
 use synod_core::ids::Index;
+use synod_core::vote::{hex, unhex};
 
 /// Payloads to erase from the files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

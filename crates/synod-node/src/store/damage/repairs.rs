@@ -6,7 +6,6 @@
 
 use crate::common::request::own;
 use crate::support::files::{found, write_durably};
-use crate::support::hex::{hex, unhex};
 use serde_json::{Value, json};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -14,6 +13,7 @@ use synod_core::entry::{Digest, Envelope, Request};
 use synod_core::fold::Fold;
 use synod_core::ids::Millis;
 use synod_core::machines::space as verbs;
+use synod_core::vote::{hex, unhex};
 
 /// This file in a space says that its member takes it over from a lost majority. It is removed when the log says so.
 pub(crate) const TAKEN_OVER: &str = "taken-over";

@@ -10,7 +10,7 @@ pub fn random_token() -> Result<String, Failure> {
     let mut bytes = [0u8; 32];
     let read = std::fs::File::open("/dev/urandom").and_then(|mut file| file.read_exact(&mut bytes));
     read.map_err(|error| Failure::fault(format!("cannot read random bytes from /dev/urandom: {error}")))?;
-    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(synod_core::vote::hex(&bytes))
 }
 
 /// A new file for a token, readable only by its owner. It is removed unless it gets one.

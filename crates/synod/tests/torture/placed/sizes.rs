@@ -2,10 +2,11 @@
 
 use super::{Placed, call, names};
 use crate::common::client::Client;
-use crate::common::{files, next_random, until};
+use crate::common::{files, until};
 use crate::hosts::isolated;
 use serde_json::json;
 use std::path::Path;
+use synod_rig::random::next_random;
 
 const SPACES: usize = 120;
 const WRITES: usize = 4_800;
