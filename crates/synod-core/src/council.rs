@@ -85,7 +85,7 @@ pub fn check_members(members: &[Member]) -> Result<(), String> {
                 "`{name}` cannot be a member: `{MEMBERS}` is reserved, and only agents have a `/`"
             ));
         }
-        crate::name::check_new(crate::rules::Rules(crate::rules::NEWEST), "member", name)
+        crate::name::check_new(crate::rules::Rules::NEWEST, "member", name)
             .map_err(|refusal| refusal.text.into_owned())?;
         let is_same = |other: &&Member| other.name == *name || other.key == *key || other.address == *address;
         if let Some(other) = members[..at].iter().find(is_same) {

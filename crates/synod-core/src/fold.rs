@@ -77,7 +77,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 
 /// The fold version that this binary writes. It also folds all older ones.
-pub const FOLD_VERSION: u16 = crate::rules::NEWEST;
+pub const FOLD_VERSION: u16 = Rules::NEWEST.version();
 
 /// The maximum depth of reactions to reactions within one entry.
 const REACTIONS_DEEP: usize = 8;
@@ -90,6 +90,8 @@ const DIGESTS_KEPT: usize = 64;
 pub enum Stop {
     /// The entry was written by a newer binary.
     Newer(u16),
+    /// The entry was written by a build between two releases.
+    Unreleased(u16),
     /// The writer of the entry computed other outcomes at this index than this fold.
     Diverged {
         /// The index.
@@ -110,6 +112,13 @@ impl fmt::Display for Stop {
                     "the log uses fold version {version}, and this binary supports up to {FOLD_VERSION}; upgrade synod"
                 )
             }
+            Stop::Unreleased(version) => {
+                let known = Rules::ALL.map(|rules| rules.version().to_string()).join(", ");
+                write!(
+                    f,
+                    "the log uses fold version {version}, which no release has written (known: {known}); open this data with the build that wrote it, or restore a backup of a release"
+                )
+            }
             Stop::Diverged { at, .. } => {
                 write!(
                     f,
@@ -121,6 +130,22 @@ impl fmt::Display for Stop {
 }
 
 impl std::error::Error for Stop {}
+
+/// Parses an entry, and finds the rules that it names. `None` if it is malformed.
+#[inline]
+pub fn read_entry(bytes: &[u8]) -> Result<Option<(Entry<'_>, Rules)>, Stop> {
+    let entry = match Entry::parse(bytes) {
+        Ok(entry) => entry,
+        Err(Unreadable::Newer(version)) => return Err(Stop::Newer(version)),
+        Err(Unreadable::Malformed(_)) => return Ok(None),
+    };
+    let version = entry.header.fold_version;
+    match Rules::of(version.into()) {
+        Some(rules) => Ok(Some((entry, rules))),
+        None if version > FOLD_VERSION => Err(Stop::Newer(version)),
+        None => Err(Stop::Unreleased(version)),
+    }
+}
 
 record! {
     /// Identity of the space, from its first request.
@@ -405,14 +430,7 @@ impl Fold {
 
     /// Folds one entry. Its effects are in [`Fold::effects`] until the next.
     pub fn apply(&mut self, bytes: &[u8]) -> Result<Applied, Stop> {
-        let entry = match Entry::parse(bytes) {
-            Ok(entry) => entry,
-            Err(Unreadable::Newer(version)) => return Err(Stop::Newer(version)),
-            Err(Unreadable::Malformed(_)) => return Ok(self.void_entry(bytes)),
-        };
-        if entry.header.fold_version > FOLD_VERSION {
-            return Err(Stop::Newer(entry.header.fold_version));
-        }
+        let Some((entry, rules)) = read_entry(bytes)? else { return Ok(self.void_entry(bytes)) };
         let mut requests: Vec<Option<Opened<'_>>> = entry.requests().map(|from| open(from).ok()).collect();
         let opens = requests.iter().flatten().take(2).any(|request| request.opens_epoch());
         let header = &entry.header;
@@ -425,7 +443,7 @@ impl Fold {
         let was = self.time;
         self.time = self.time.max(header.time);
         (self.epoch, self.seq) = (header.epoch, header.seq);
-        let before = self.follow_version(header.fold_version);
+        let before = self.follow_rules(rules);
         let first = self.index.next();
         self.out.effects.reset(first, self.time);
         let stood_still = requests.first().and_then(|first| first.as_ref()?.stood_still());
@@ -479,10 +497,10 @@ impl Fold {
     }
 
     /// Applies the rules of the fold version that wrote the entry, and returns those before.
-    fn follow_version(&mut self, version: u16) -> Rules {
+    fn follow_rules(&mut self, rules: Rules) -> Rules {
         let before = self.settings().rules();
-        if before != Rules(version) {
-            let settings = Settings { fold_version: version as u64, ..self.settings().clone() };
+        if before != rules {
+            let settings = Settings { fold_version: rules.version().into(), ..self.settings().clone() };
             self.space.settings.set(settings);
             self.space.commit();
         }

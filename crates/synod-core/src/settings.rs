@@ -7,7 +7,7 @@
 use crate::codec::{Malformed, Reader, Wire};
 use crate::pauses::Pauses;
 use crate::refusal::{self, Refusal};
-use crate::rules::{self, Rules};
+use crate::rules::Rules;
 
 /// The description of one setting.
 #[derive(Clone, Copy, Debug)]
@@ -52,7 +52,7 @@ macro_rules! settings {
         impl Settings {
             /// The version of the rules in force.
             pub fn rules(&self) -> Rules {
-                Rules(self.fold_version as u16)
+                Rules::of(self.fold_version).expect("entries and checkpoints with another version are refused")
             }
 
             /// The value of the setting of this name.
@@ -94,6 +94,7 @@ macro_rules! settings {
                 if left > 0 {
                     return Err(Malformed("settings"));
                 }
+                Rules::of(settings.fold_version).ok_or(Malformed("fold version"))?;
                 if settings.rules().pauses_are_free() {
                     settings.pauses = Pauses::get(from)?;
                 }
@@ -304,7 +305,7 @@ settings! {
     /// How long a ballot is kept after its end.
     ballot_keep_ms = 30 * DAY, 1_000, 3650 * DAY;
     /// Version of the rules for new requests. The node raises it at its start; it cannot be set.
-    fold_version = rules::NEWEST as u64, 1, rules::NEWEST as u64, before 1;
+    fold_version = Rules::NEWEST as u64, 1, Rules::NEWEST as u64, before 1;
     /// How many times a task can be claimed and released before a person has to say whether it is tried again. 0: no limit.
     releases_max = 100, 0, 1_000_000, before 0;
     /// Through how many generations a task can lead to other tasks before a person has to agree. 0: no limit.
@@ -345,16 +346,20 @@ settings! {
     hold_after_restore = 1, 0, 1;
 }
 
-/// Each version that has added settings, and how many there are under it.
-const COUNTS: [(u16, usize); 7] = [(1, 96), (2, 107), (11, 109), (14, 112), (16, 114), (18, 115), (31, 116)];
-const _: () = assert!(COUNTS[COUNTS.len() - 1].1 == ALL.len(), "a new setting needs a new fold version");
+const _: () = assert!(known(Rules::NEWEST).len() == ALL.len(), "a new setting needs a new fold version");
 
 /// The descriptions of version 1, a line for each setting.
 const ABOUT_VERSION_1: &str = include_str!("settings/version-1.txt");
 
 /// The settings that exist under these rules, in the order of their bytes.
-pub fn known(rules: Rules) -> &'static [Setting] {
-    &ALL[..COUNTS.iter().rfind(|(since, _)| *since <= rules.0).unwrap_or(&COUNTS[0]).1]
+pub const fn known(rules: Rules) -> &'static [Setting] {
+    let count = match rules {
+        Rules::V0_1 => 96,
+        Rules::V0_2 => 107,
+        Rules::V0_3 => 109,
+        Rules::V0_4 => 116,
+    };
+    ALL.split_at(count).0
 }
 
 impl Setting {
@@ -363,8 +368,8 @@ impl Setting {
         let first =
             || ABOUT_VERSION_1.lines().find_map(|line| line.strip_prefix(self.name)?.strip_prefix(": "));
         match self.name {
-            "fold_version" => Setting { default: rules.0.into(), max: rules.0.into(), ..self },
-            _ if rules.0 < 2 => Setting { about: first().unwrap_or(self.about), ..self },
+            "fold_version" => Setting { default: rules as u64, max: rules as u64, ..self },
+            _ if rules == Rules::V0_1 => Setting { about: first().unwrap_or(self.about), ..self },
             "failures_max" if !rules.compares_workers() => Setting {
                 about: " Failed or expired claims in a row after which a worker gets no tasks for `rest_ms`.",
                 ..self
@@ -401,26 +406,26 @@ mod tests {
     #[test]
     fn an_old_space_describes_its_settings_as_it_did() {
         let first = ABOUT_VERSION_1.lines().next().and_then(|line| line.strip_prefix("session_ms: "));
-        assert_eq!(Some(ALL[0].under(Rules(1)).about), first);
-        assert_ne!(ALL[0].under(Rules(2)).about, ALL[0].under(Rules(1)).about);
+        assert_eq!(Some(ALL[0].under(Rules::V0_1).about), first);
+        assert_ne!(ALL[0].under(Rules::V0_2).about, ALL[0].under(Rules::V0_1).about);
         let names: Vec<&str> =
             ABOUT_VERSION_1.lines().filter_map(|line| Some(line.split_once(": ")?.0)).collect();
-        let known: Vec<&str> = known(Rules(1)).iter().map(|setting| setting.name).collect();
+        let known: Vec<&str> = known(Rules::V0_1).iter().map(|setting| setting.name).collect();
         assert_eq!(names, known);
     }
 
     #[test]
     fn the_past_has_no_setting_that_came_later() {
-        let last = |version| known(Rules(version)).last().map(|setting| setting.name);
-        assert_eq!([last(2), last(10)], [Some("texts_max_bytes"); 2]);
-        assert_eq!(last(11), Some("task_steps_max_bytes"));
+        let last = |rules| known(rules).last().map(|setting| setting.name);
+        assert_eq!(last(Rules::V0_2), Some("texts_max_bytes"));
+        assert_eq!(last(Rules::V0_3), Some("task_steps_max_bytes"));
     }
 
     #[test]
     fn the_past_names_no_version_that_came_later() {
-        for version in 2..=rules::NEWEST {
-            let shown = find("fold_version").map(|setting| setting.under(Rules(version)));
-            assert_eq!(shown.map(|it| (it.default, it.max)), Some((version.into(), version.into())));
+        for rules in Rules::ALL {
+            let shown = find("fold_version").map(|setting| setting.under(rules));
+            assert_eq!(shown.map(|it| (it.default, it.max)), Some((rules as u64, rules as u64)));
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::common::{OWNER, World};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use synod_core::rules::Rules;
 
 const CALL_MAX: u64 = 40;
 const RUNS: usize = 3;
@@ -216,7 +217,7 @@ fn a_monthly_budget_begins_again_with_the_month() {
 
 #[test]
 fn budgets_from_before_an_upgrade_need_holds_and_end_runs() {
-    let mut world = World::under(14);
+    let mut world = World::under(Rules::V0_3);
     world.run_as(OWNER, "fleet.budget", json!({"of": "task", "calls": 1}));
     world.run_as(OWNER, "queue.push_all", json!({"queue": "q", "tasks": [{}, {}]}));
     let claim =
@@ -227,7 +228,7 @@ fn budgets_from_before_an_upgrade_need_holds_and_end_runs() {
         "queue.fail",
         json!({"task": first["task"], "fence": first["fence"], "retry_ms": 0, "usage": {"calls": 1}}),
     );
-    world.version = 15;
+    world.rules = Rules::V0_4;
     assert_eq!((&first["limited"], &claim(&mut world)["limited"]), (&Value::Null, &json!(1)));
     let question = world.asked("queue.list", json!({"state": "parked"}))["tasks"][0]["task"].take();
     world.run_as(OWNER, "queue.answer", json!({"task": question, "answer": "no", "choice": 2}));

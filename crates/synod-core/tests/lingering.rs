@@ -65,11 +65,10 @@ fn the_key_does_not_wait_for_a_worker_that_has_died() {
 }
 
 #[test]
-fn other_holders_and_earlier_rules_pass_it_on_at_once() {
-    for (mut world, process) in [(World::new(), None), (World::under(25), Some(7))] {
-        let (_, next) = ended(&mut world, "cancel", process);
-        assert_eq!(world.asked("queue.show", &next)["state"], "ready");
-    }
+fn other_holders_pass_it_on_at_once() {
+    let mut world = World::new();
+    let (_, next) = ended(&mut world, "cancel", None);
+    assert_eq!(world.asked("queue.show", &next)["state"], "ready");
 }
 
 #[test]

@@ -230,13 +230,18 @@ fn entry_of(epoch: u64, seq: u64, time: u64, requests: &[Request]) -> Vec<u8> {
 }
 
 #[test]
-fn a_newer_version_stops_the_fold_by_name() {
-    let mut life = Life::default();
-    let mut header = header(1, 9, 2_000);
-    header.fold_version = FOLD_VERSION + 1;
-    let stop = life.world.fold.apply(&compose(&header, &[])).unwrap_err();
-    assert_eq!(stop, Stop::Newer(FOLD_VERSION + 1));
-    assert!(stop.to_string().contains("upgrade synod"), "{stop}");
+fn only_the_versions_of_releases_are_folded() {
+    for fold_version in 0..=FOLD_VERSION + 1 {
+        let mut fold = Life::default().world.fold;
+        let before = fold.save();
+        let stop = fold.apply(&compose(&Header { fold_version, ..header(1, 9, 2_000) }, &[])).err();
+        match fold_version {
+            1 | 6 | 13 | 34 => assert_eq!(stop, None),
+            ..FOLD_VERSION => assert_eq!(stop, Some(Stop::Unreleased(fold_version))),
+            _ => assert_eq!(stop, Some(Stop::Newer(fold_version))),
+        }
+        assert!(stop.is_none() || fold.save() == before, "{fold_version}");
+    }
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn a_shorter_history_applies_to_keys_that_are_not_written_again() {
     assert_eq!(world.asked("kv.history", json!({"key": "k"}))["versions"].as_array().unwrap().len(), 2);
 }
 
-/// Claims a task, and finishes it after 35 steps and 315 chunks. Returns the claim.
+/// Claims a task, and brings it to 35 steps and 315 chunks. Returns the claim.
 fn work(world: &mut World) -> Value {
     let held = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
     let (task, fence) = (&held["task"], &held["fence"]);
@@ -104,28 +104,36 @@ fn work(world: &mut World) -> Value {
         let step = json!({"task": task, "fence": fence, "name": "agent.model", "occurrence": n, "usage": usage, "result": "s".repeat(n as usize * 99)});
         world.run_as("wren", "queue.step", step);
     }
-    world.run_as("wren", "queue.finish", json!({"task": task, "fence": fence, "result": "r".repeat(20_000)}));
     held
 }
 
 #[test]
 fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
-    let [(large, before), (small, now)] = [15, 16].map(|version| {
-        let mut world = World::under(version);
-        let task =
-            world.run_as(OWNER, "queue.push", json!({"queue": "q", "body": "b".repeat(20_000)}))["task"]
-                .take();
-        work(&mut world);
+    let mut world = World::new();
+    let push = json!({"queue": "q", "body": "b".repeat(20_000)});
+    let task = world.run_as(OWNER, "queue.push", &push)["task"].take();
+    let ask = |world: &World, verb: &str| world.asked(&format!("queue.{verb}"), json!({"task": task}));
+    let views = |world: &World| {
+        let (steps, tree) = (ask(world, "steps")["steps"].take(), ask(world, "tree")["tasks"][0].take());
+        let mut chunks = ask(world, "output")["records"].as_array().unwrap().clone();
+        chunks.retain(|record| record["kind"] == "chunk");
+        (steps, chunks, ["steps", "usage", "total", "costliest"].map(|field| tree[field].clone()))
+    };
+    // The second round goes on from the sealed records of the first.
+    for kept in [Value::Null, json!(19)] {
+        let held = work(&mut world);
+        assert_eq!((&held["steps"], &held["body"]), (&kept, &push["body"]));
+        let (in_memory, large) = (views(&world), world.fold.machines.state(2).len());
+        let finish = json!({"task": task, "fence": held["fence"], "result": "r".repeat(20_000)});
+        world.run_as("wren", "queue.finish", &finish);
         world.save_load();
+        let small = world.fold.machines.state(2).len();
+        assert!(small < 2_500 && large > 30_000, "{small} and {large} bytes");
+        assert_eq!(views(&world), in_memory);
+        assert_eq!(ask(&world, "await")["result"], finish["result"]);
         world.run_as(OWNER, "queue.retry", json!({"tasks": [task], "from": "agent.model", "occurrence": 20}));
-        let claim = work(&mut world);
-        let queries = ["show", "await", "steps", "output", "tree", "why"];
-        let answers = queries.map(|verb| world.asked(&format!("queue.{verb}"), json!({"task": task})));
-        let size = world.fold.machines.state(2).len();
-        (size, (claim, answers))
-    });
-    assert!(small < 2_500 && large > 50_000, "{small} and {large} bytes");
-    assert_eq!(now, before);
+        assert_eq!(views(&world).0.as_array().unwrap()[..], in_memory.0.as_array().unwrap()[..19]);
+    }
 }
 
 /// The first two replace each other.

@@ -12,6 +12,7 @@ use model::{Model, Plan, Timing};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use synod_core::effects::Item;
+use synod_core::rules::Rules;
 
 const NAMES: [&str; 3] = ["alpha", "beta", "gamma"];
 const EXPRESSIONS: [&str; 10] = [
@@ -389,7 +390,7 @@ proptest! {
 
 #[test]
 fn an_upgrade_moves_no_tick_until_the_schedule_is_set_again() {
-    let mut world = World::under(1);
+    let mut world = World::under(Rules::V0_1);
     let set = r#"{"schedule":"odd","cron":"0 0 */2 * MON","commands":[{"kv.increment":{"key":"runs"}}]}"#;
     let next = |world: &World| {
         let shown = world.asked("schedule.show", r#"{"schedule":"odd","count":3}"#);
@@ -399,7 +400,7 @@ fn an_upgrade_moves_no_tick_until_the_schedule_is_set_again() {
     world.send(Who::agent("heron"), "schedule.set", set);
     let either = ["Sat 1970-01-03", "Mon 1970-01-05", "Wed 1970-01-07"];
     assert_eq!(next(&world), either);
-    world.version = 2;
+    world.rules = Rules::V0_2;
     world.restart();
     assert_eq!(next(&world), either);
     world.send(Who::agent("heron"), "schedule.set", set);

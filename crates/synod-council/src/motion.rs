@@ -11,6 +11,7 @@ use synod_core::council::{MEMBERS, check_members};
 use synod_core::entry::Envelope;
 use synod_core::fold::FOLD_VERSION;
 use synod_core::machines::{Command, space};
+use synod_core::rules::Rules;
 use synod_core::vote::hex;
 
 const PREFIX: &str = "synod-motion:";
@@ -54,7 +55,7 @@ impl Motion {
         let is_plain = judge::envelope_of(&checked.request).is_some_and(|it| {
             it.key.is_none() && it.sequence.is_none() && it.trace.is_none() && it.guards.is_empty()
         });
-        let version = synod_core::json::read(&checked.fields).unwrap_or_default()["to"].as_u64();
+        let version = synod_core::json::read(&checked.fields).unwrap_or_default()["to"].as_u64().unwrap_or(0);
         match () {
             () if *checked.principal != *MEMBERS => {
                 Err("this is not a motion, but the request of an agent".to_owned())
@@ -63,8 +64,8 @@ impl Motion {
             () if !is_plain || checked.until > now().plus(MOTION_MS + judge::AHEAD_MAX_MS) => {
                 Err("the motion has conditions or lasts too long, so `synod council propose` has not made it; do not sign it".to_owned())
             }
-            () if checked.spec.verb == "upgrade" && version > Some(FOLD_VERSION.into()) => {
-                Err(format!("this synod has fold versions up to {FOLD_VERSION}, and a later one would stop its node; upgrade synod first"))
+            () if checked.spec.verb == "upgrade" && Rules::of(version).is_none() => {
+                Err(format!("fold version {version} would stop the node of this synod, whose newest is {FOLD_VERSION}; run `synod council propose upgrade` with the same release on all members"))
             }
             () => Ok(Motion(checked)),
         }

@@ -16,7 +16,7 @@ use synod_core::rules::Rules;
 use synod_core::settings;
 
 /// The fold version of release 0.3, whose members do not report theirs.
-pub const RELEASED: u16 = 13;
+pub const RELEASED: u16 = Rules::V0_3.version();
 const COMMANDS: &str = include_str!("versions/13.txt");
 
 /// Refuses a request that a council with this fold version does not have.
@@ -25,7 +25,9 @@ pub fn check(version: u16, request: &Checked) -> Result<(), Refusal> {
         return Ok(());
     }
     let (name, fields) = (request.spec.name(), synod_core::json::read(&request.fields).unwrap_or_default());
-    let is_known = |setting: &str| settings::known(Rules(version)).iter().any(|it| it.name == setting);
+    let is_known = |setting: &str| {
+        Rules::of(version.into()).into_iter().flat_map(settings::known).any(|it| it.name == setting)
+    };
     let has_context = envelope_of(&request.request)
         .is_some_and(|it| it.tracestate.or(it.baggage).is_some() || it.parent.is_some());
     let newer = match (&*name, *request.principal == *MEMBERS) {

@@ -104,7 +104,9 @@ impl Node {
     /// Opens the data directory and every space in it. A new directory starts with [`Config::space`].
     ///
     /// A space that cannot be opened does not stop the others from being served; if there is no other, it is an error.
+    /// A fold version that this binary does not have is always an error, and no file is changed.
     pub fn open(config: Config) -> Result<Node, StartError> {
+        crate::store::versions::check(&config.data)?;
         let home = Home::open(&config.data)?;
         // Each space has open files.
         synod_host::raise_file_limit();

@@ -94,15 +94,15 @@ mod tests {
             "jose\u{301}",
             "\u{1112}\u{1161}\u{11ab}",
         ] {
-            assert!(check_new(Rules(2), "agent", name).is_err(), "{name:?}");
+            assert!(check_new(Rules::V0_2, "agent", name).is_err(), "{name:?}");
             assert!(
-                check_new(Rules(1), "agent", name).is_ok(),
+                check_new(Rules::V0_1, "agent", name).is_ok(),
                 "{name:?} accepted under version 1 of the rules"
             );
         }
         for name in ["heron", "the heron", "josé", "한", "цапля", "鷺", "orders/eu.new", "🐦", "ẹ\u{301}"]
         {
-            assert!(check_new(Rules(2), "agent", name).is_ok(), "{name:?}");
+            assert!(check_new(Rules::V0_2, "agent", name).is_ok(), "{name:?}");
         }
         assert_eq!(composed("U\u{308}bung.md"), "Übung.md");
     }

@@ -110,7 +110,7 @@ impl Fold {
                 .map(|(of, name)| (of as u32, name))
                 .collect();
             let at = At::of(moment, self.space.settings.get());
-            if let Some(task) = task.filter(|_| self.settings().rules().excuses_waiting_calls())
+            if let Some(task) = task.filter(|_| self.settings().rules().warns_of_missing_costs())
                 && usage.tokens > Some(0)
                 && accounts.iter().any(|key| self.machines.fleet.limits_cost(key, at))
             {

@@ -41,7 +41,7 @@ impl Fold {
         if !rules.limits_fleets() {
             return Ok(limits);
         }
-        let spending = self.machines.spending(command, self.memo.caller.agent, rules);
+        let spending = self.machines.spending(command, self.memo.caller.agent);
         if spending.is_empty() && self.machines.fleet.is_idle() {
             return Ok(limits);
         }

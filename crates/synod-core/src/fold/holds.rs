@@ -72,7 +72,7 @@ impl Fold {
         let holds = leased.flat_map(|(pushed, (agent, fence))| {
             fleet.reservations(fence, pushed).map(move |hold| (hold, agent))
         });
-        holds.take_while(|_| self.settings().rules().excuses_waiting_calls()).collect()
+        holds.collect()
     }
 
     fn call_of(&self, it: &Reserve<'_>) -> Result<Call, Refusal> {
@@ -179,12 +179,7 @@ impl Fold {
                     true
                 }
                 None => {
-                    let who = if self.settings().rules().excuses_waiting_calls() {
-                        "all runs that call it"
-                    } else {
-                        "it"
-                    };
-                    let text = format!("{because}; shall {who} go on?");
+                    let text = format!("{because}; shall all runs that call it go on?");
                     self.out.questions.push(Question::of(Matter::Price, model, text));
                     false
                 }
@@ -314,7 +309,7 @@ impl Fold {
         it: &Settle<'_>,
         moment: Timestamp,
     ) -> Result<Vec<AccountKey>, Refusal> {
-        let (agent, rules) = (self.memo.caller.agent, self.settings().rules());
+        let agent = self.memo.caller.agent;
         let call = self.take_call(hold, moment).filter(|call| call.agent == agent).ok_or_else(|| {
             refusal::not_found(format!(
                 "you have no hold {hold}: it is settled, or was lost long ago; report nothing more for it"
@@ -327,7 +322,7 @@ impl Fold {
             if it.unused {
                 queues.uncount_call(&call.limits, hold);
             }
-            if rules.expects_long_answers() && call.rate_tokens.is_some_and(|usual| tokens > usual) {
+            if call.rate_tokens.is_some_and(|usual| tokens > usual) {
                 let unused = call.usage.tokens.unwrap_or(0).saturating_sub(tokens);
                 queues.note_long_call(&call.limits, unused, moment.time);
             }
@@ -339,7 +334,7 @@ impl Fold {
         }
         // A cut stream is reported with its first estimate, which says nothing about other answers.
         let is_cut = it.estimated && it.usage.tokens == call.if_lost.tokens;
-        if rules.expects_long_answers() && it.usage.sums() != Sums::default() && !is_cut {
+        if it.usage.sums() != Sums::default() && !is_cut {
             self.learn(&call, &it.usage, moment);
         }
         self.book(&call.accounts, call.task(), &it.usage, (it.estimated, it.unpriced), moment);
@@ -378,7 +373,7 @@ impl Obstacle {
 
 /// For rate limits: the usual tokens of a call, and how many more it may have.
 fn size(call: &Call, at: At) -> (u64, u64) {
-    (call.paced_tokens(), if at.rules.expects_long_answers() { call.spare_tokens() } else { 0 })
+    (call.paced_tokens(), call.spare_tokens())
 }
 
 fn not_leased(task: Serial) -> Refusal {

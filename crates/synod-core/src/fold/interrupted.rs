@@ -22,7 +22,7 @@ impl Fold {
     /// Books the estimate of a call whose hold is taken.
     pub(super) fn lose(&mut self, hold: Serial, call: Call, moment: Timestamp) {
         let (at, fleet) = (At::of(moment, self.settings()), &self.machines.fleet);
-        let is_in_doubt = at.rules.expects_long_answers() && call.model.is_some() && call.doubt().is_some();
+        let is_in_doubt = call.model.is_some() && call.doubt().is_some();
         let probed = fleet.probed_by(&call, at);
         let earlier = probed.iter().filter(|(_, lost)| lost.is_probe).count();
         let is_spared = earlier < SPARED_PROBES && fleet.answers_briefly(&call, at.now);

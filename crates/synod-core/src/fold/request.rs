@@ -209,7 +209,7 @@ impl Fold {
             };
         }
         self.resolve(envelope)?;
-        self.causes.named = envelope.parent.filter(|_| self.settings().rules().requests_have_parents());
+        self.causes.named = envelope.parent;
         self.memo.trace = envelope.trace.map(Into::into);
         self.memo.carried = [envelope.tracestate.map(Into::into), envelope.baggage.map(Into::into)];
         if envelope.signed.is_some()

@@ -20,7 +20,7 @@ impl Fold {
             return;
         }
         for task in starved {
-            if at.rules.keeps_cancels() && self.is_compensating(task) {
+            if self.is_compensating(task) {
                 // Its waiting calls end, and no person is asked.
                 self.machines.with_fleet(|fleet| fleet.serve_at(at.now));
                 continue;
@@ -34,12 +34,12 @@ impl Fold {
                 }
             }
         }
-        let awaits = self.settings().rules().awaits_long_calls();
+
         let ((leases, deserted, runs), out) =
             (self.machines.with_queue(|queues| queues.take_ends()), &mut self.out);
         self.machines.with_fleet(|fleet| {
             for fence in leases {
-                fleet.end_holds(fence, awaits && deserted.binary_search(&fence).is_err(), at.now);
+                fleet.end_holds(fence, deserted.binary_search(&fence).is_err(), at.now);
             }
             runs.into_iter().for_each(|run| fleet.forget_run(run, out));
         });

@@ -367,7 +367,7 @@ impl Fold {
         verbs::Shown {
             id,
             name,
-            fold_version: self.settings().rules().0,
+            fold_version: self.settings().rules().version(),
             epoch: self.epoch.0,
             serial: self.out.serial,
             time: self.time,

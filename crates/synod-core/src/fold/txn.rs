@@ -93,7 +93,6 @@ impl Fold {
         self.causes.ended.extend(ended.iter().flat_map(|(_, origins)| origins));
         let finishes = |n: usize| {
             matches!(parts[n], Command::Queue(queue::Command::Finish(_) | queue::Command::FinishAll(_)))
-                && self.settings().rules().holds_repeats()
         };
         let finished = ended.iter().filter(|(n, _)| finishes(*n)).flat_map(|(_, origins)| origins);
         let cancelled: Vec<_> = finished

@@ -430,12 +430,10 @@ impl Hooks for Queues {
     fn react(&mut self, reaction: &Reaction, moment: Timestamp, settings: &Settings, out: &mut Out) {
         match reaction {
             // A new task with the number of a lost one would get its idempotency keys and its signals.
-            Reaction::RequestsLost { .. } if settings.rules().keeps_cancels() => {
+            Reaction::RequestsLost { .. } if settings.rules().guards_restored_tasks() => {
                 out.skip_serials();
-                self.skip_numbers(settings.rules());
-                if settings.rules().holds_repeats() {
-                    self.note_restore(moment.time, settings, out);
-                }
+                self.skip_numbers();
+                self.note_restore(moment.time, settings, out);
             }
             Reaction::Unasked { matter: super::Matter::Restore, .. } => self.ask_about_repeats(out),
             Reaction::SessionEnded { agent, session, .. } => {
@@ -478,9 +476,7 @@ impl Hooks for Queues {
 
     fn revive(&mut self, gap: &Gap, settings: &Settings) {
         self.forget_absences();
-        if settings.rules().pauses_cancels() {
-            self.prolong_cancels(gap.away);
-        }
+        self.prolong_cancels(gap.away);
         let Gap { now, .. } = *gap;
         let grace = settings.grace_ms;
         let late: Vec<Serial> = self.tables.timers.before(now.plus(grace)).map(|(_, task)| task).collect();

@@ -4,12 +4,11 @@ use super::{Command, Machines};
 use crate::ids::Serial;
 use crate::machine::Machine;
 use crate::machines::{fleet, pipeline, queue};
-use crate::rules::Rules;
 use crate::usage::{LostLease, Of, Place, Places, Spent, Usage};
 
 impl Machines {
     /// Usage in a command of an agent. Reports about work that the agent did not hold are left out.
-    pub(crate) fn spending(&self, command: &Command<'_>, agent: Serial, rules: Rules) -> Vec<Spent> {
+    pub(crate) fn spending(&self, command: &Command<'_>, agent: Serial) -> Vec<Spent> {
         let of_task = |task, fence, usage: Option<Usage>| {
             let usage = usage?;
             let (late, lease) = (!self.queue.is_held(task, fence, agent), (task, Serial(fence.0), agent));
@@ -35,7 +34,7 @@ impl Machines {
             Command::Queue(queue::Command::Finish(it)) => of_task(it.task, it.fence, it.usage),
             Command::Queue(queue::Command::Fail(it)) => of_task(it.task, it.fence, it.usage),
             Command::Queue(queue::Command::Step(it)) => {
-                of_task(it.task, it.fence, it.usage).filter(|_| self.queue.is_new_step(it, rules))
+                of_task(it.task, it.fence, it.usage).filter(|_| self.queue.is_new_step(it))
             }
             Command::Queue(queue::Command::FinishAll(it)) => {
                 let mut seen = std::collections::BTreeSet::new();

@@ -21,6 +21,7 @@ use synod_core::ids::{Epoch, Index, Millis};
 use synod_core::json::{Hole, NoBodies, Render, encode, fill};
 use synod_core::machines::{Query, space};
 use synod_core::refusal::{Code, Refusal};
+use synod_core::rules::Rules;
 use synod_core::settings::Settings;
 
 /// The first admin of every space here.
@@ -64,8 +65,8 @@ pub struct World {
     pub fold: Fold,
     pub log: Vec<Vec<u8>>,
     pub time: u64,
-    /// The fold version of new entries.
-    pub version: u16,
+    /// The rules of new entries.
+    pub rules: Rules,
     pub epoch: u64,
     pub seq: u64,
     tickets: BTreeMap<u64, &'static Spec>,
@@ -82,17 +83,17 @@ impl Default for World {
 impl World {
     /// A space after genesis, in its first epoch, one second after 1970.
     pub fn new() -> Self {
-        World::under(FOLD_VERSION)
+        World::under(Rules::NEWEST)
     }
 
-    /// The same under the rules of this version; later entries may raise it.
-    pub fn under(version: u16) -> Self {
+    /// The same under these rules; later entries may have newer ones.
+    pub fn under(rules: Rules) -> Self {
         let fold = Fold::new();
         let mut world = World {
             fold,
             log: Vec::new(),
             time: 1_000,
-            version,
+            rules,
             epoch: 1,
             seq: 0,
             tickets: BTreeMap::new(),
@@ -106,7 +107,7 @@ impl World {
     pub fn compose(&mut self, requests: &[Request]) -> Vec<u8> {
         self.seq += 1;
         let header = Header {
-            fold_version: self.version,
+            fold_version: self.rules.version(),
             writer: 7,
             epoch: Epoch(self.epoch),
             seq: self.seq,

@@ -3,18 +3,19 @@
 use crate::common::{OWNER, Who, World};
 use serde_json::json;
 use synod_core::refusal::Code;
+use synod_core::rules::Rules;
 
 const NIGHT: Who<'static> = Who { principal: "night", ..Who::agent("night") };
 
 fn upgrade(world: &mut World) {
-    world.version = 7;
+    world.rules = Rules::V0_3;
     world.restart();
     world.save_load();
 }
 
 #[test]
 fn a_general_budget_that_an_own_one_had_lifted_holds_at_once() {
-    let mut world = World::under(6);
+    let mut world = World::under(Rules::V0_2);
     world.run_as(OWNER, "fleet.budget", r#"{"of":"agent","cost":500000}"#);
     world.run_as(OWNER, "fleet.budget", r#"{"of":"agent","name":"wren","tokens":1000}"#);
     world.run_as(OWNER, "queue.push_all", r#"{"queue":"q","tasks":[{},{},{}]}"#);
@@ -31,7 +32,7 @@ fn a_general_budget_that_an_own_one_had_lifted_holds_at_once() {
 
 #[test]
 fn a_credential_loses_what_its_parent_had_lost() {
-    let mut world = World::under(6);
+    let mut world = World::under(Rules::V0_2);
     world.grant("night");
     world.call(NIGHT, "space.enroll", json!({"agent": "sub", "token": "07".repeat(32)})).unwrap();
     world.run_as(OWNER, "space.grant", r#"{"principal":"night","role":"reader"}"#);
@@ -47,7 +48,7 @@ fn a_credential_loses_what_its_parent_had_lost() {
 
 #[test]
 fn old_entries_pass_the_guards_that_they_passed() {
-    let mut world = World::under(6);
+    let mut world = World::under(Rules::V0_2);
     world.grant("night");
     let set = r#"{"schedule":"s","cron":"@yearly","commands":[{"kv.put":{"key":"k","value":1}}]}"#;
     world.run_as(OWNER, "schedule.set", set);

@@ -225,7 +225,7 @@ impl Host for Turn<'_> {
     fn has_work(&self) -> bool {
         self.fold.council().is_none()
             || self.state.common.home.roll.succession(self.fold.seq()).is_some()
-            || version(self.fold) > self.fold.settings().rules().0
+            || version(self.fold) > self.fold.settings().rules().version()
             || !self.state.pool.is_empty()
             || pulse_at(self.fold).is_some_and(|at| at <= now())
     }

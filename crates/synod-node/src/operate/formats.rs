@@ -3,7 +3,7 @@
 //! | data | format is given by | if this binary does not know it |
 //! |---|---|---|
 //! | files of the log | the version in each header | older: read unchanged, permanently; newer: the node does not start, upgrade synod |
-//! | entries | the first byte and the fold version of each | the same |
+//! | entries | the first byte and the fold version of each | those of releases: read unchanged, permanently; any other: the node does not start |
 //! | checkpoints | two magic numbers, in the node's header and in the fold's data | made again from the log |
 //! | event log, points | a magic number in each file | removed, then made again from the log |
 //!
@@ -13,13 +13,13 @@
 use crate::store::checkpoints::SavedCheckpoint;
 use crate::store::damage::skips::agreed;
 use crate::store::replay::step;
-use crate::store::{checkpoints, event_log};
+use crate::store::{checkpoints, event_log, versions};
 use crate::support::files::with_extension;
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use synod_core::entry::FORMAT;
-use synod_core::fold::{FOLD_VERSION, Fold};
+use synod_core::fold::{FOLD_VERSION, Fold, Stop, read_entry};
 use synod_log::logs::disk::{self, Viewer};
 use synod_log::{Position, Read};
 
@@ -39,7 +39,7 @@ pub struct Form {
     pub writes: bool,
 }
 
-/// The formats in a space's directory, with the number of files in each. Reads only headers and one entry per log file.
+/// The formats in a space's directory, with the number of files in each. Reads headers, one entry per log file, and those since the newest checkpoint.
 pub fn look(space: &Path) -> io::Result<BTreeMap<Form, u64>> {
     let mut found = BTreeMap::new();
     let mut note = |what, form: String, reads, writes| {
@@ -61,9 +61,12 @@ pub fn look(space: &Path) -> io::Result<BTreeMap<Form, u64>> {
             let (format, fold) = (entry.first().copied().unwrap_or(0), entry.get(2..4).unwrap_or(&[0; 2]));
             let fold = u16::from_le_bytes([fold[0], fold[1]]);
             let writes = (format, fold) == (FORMAT, FOLD_VERSION);
-            let reads = format <= FORMAT && fold <= FOLD_VERSION;
+            let reads = read_entry(entry).is_ok();
             note("entries", format!("entry format {format}, fold version {fold}"), reads, writes);
         }
+    }
+    if let Some(Stop::Newer(fold) | Stop::Unreleased(fold)) = versions::first_stop(space) {
+        note("entries", format!("entry format {FORMAT}, fold version {fold}"), false, false);
     }
     for path in with_extension(&space.join("checkpoints"), "checkpoint")? {
         let head: [u8; checkpoints::HEAD + 8] = head(&path)?;

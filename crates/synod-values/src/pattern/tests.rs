@@ -120,8 +120,8 @@ fn names_are_normalized() {
         ("}a,b{", "}a,b{"),
         ("**/*/*/*/*/*/**/a*", "**/*/*/*/*/*/**/a*"),
     ] {
-        assert_eq!(&*normalize(Rules(2), sent).unwrap(), expected, "{sent}");
-        assert_eq!(&*normalize(Rules(2), expected).unwrap(), expected, "a normalized name stays the same");
+        assert_eq!(&*normalize(Rules::V0_2, sent).unwrap(), expected, "{sent}");
+        assert_eq!(&*normalize(Rules::V0_2, expected).unwrap(), expected, "a normalized name stays the same");
     }
     for (sent, why) in [
         ("", "0 bytes"),
@@ -135,7 +135,7 @@ fn names_are_normalized() {
         ("{docs,x}/**", "list in braces"),
         ("a{b/c,d/e}", "list in braces"),
     ] {
-        assert!(normalize(Rules(2), sent).unwrap_err().text.contains(why), "{sent}");
+        assert!(normalize(Rules::V0_2, sent).unwrap_err().text.contains(why), "{sent}");
     }
 }
 

@@ -53,6 +53,7 @@ mod tokens;
 mod transcripts;
 mod turn_tokens;
 mod turns;
+mod versions;
 mod votes;
 mod without_proc;
 mod work;

@@ -74,7 +74,7 @@ impl Fold {
         let names = members.iter().map(|member| member.name.clone()).collect();
         self.out.event(&verbs::MembersChanged { number, names });
         self.window.is_public = true;
-        let fold_version = self.council.council.get().fold_version.max(self.settings().rules().0);
+        let fold_version = self.council.council.get().fold_version.max(self.settings().rules().version());
         self.council.council.set(Council { number, fold_version, members });
         self.council.wanted.set(Wanted::default());
         self.out.reply(&verbs::Nothing {})

@@ -209,7 +209,7 @@ impl Queues {
         if steps > 0 && taker.rules.numbers_outcomes() {
             self.begin_course(task);
         }
-        let cancelling = self.cancel_at_claim(task, taker.rules, taker.now);
+        let cancelling = self.cancel_at_claim(task, taker.now);
         let body = |bodies: &Bodies, mark: u64| bodies.get(task).map(|_| BodyOf(Serial(task.0 | mark)));
         let answered = self.tables.extras.get(task).and_then(|extra| extra.answered.clone());
         let call = self.tables.calls.get(task).filter(|_| taker.rules.separates_callers());

@@ -163,9 +163,7 @@ impl Queues {
         match matter {
             Matter::Task if yes => return self.resume_in_time(task, true, cx.now(), out),
             Matter::Task => {
-                if cx.settings.rules().remembers_all_cancels() {
-                    self.note_unwanted(cx, task, out);
-                }
+                self.note_unwanted(cx, task, out);
                 self.cancel_one(task, Some("a person said no"), cx.now(), cx.settings, out);
                 return State::Cancelled;
             }

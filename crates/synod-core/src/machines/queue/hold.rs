@@ -83,14 +83,14 @@ impl Queues {
         let is_asked = self.awaits_more_descendants(fail, cx.settings.rules());
         let (outage, fatal) = (fail.outage || is_asked.is_some(), fail.fatal || is_asked == Some(false));
         let fail = &Fail { outage, fatal, ..fail.clone() };
-        let mut sequel = self.sequel(fail, cx.settings.rules());
+        let mut sequel = self.sequel(fail);
         if fail.reject {
             sequel = Sequel::Fatal;
             if let Some(call) = self.tables.calls.edit(fail.task) {
                 call.rejection = Some(fail.reason.unwrap_or_default().into());
             }
         }
-        let unhandled = unhandled(fail, cx.settings.rules());
+        let unhandled = unhandled(fail);
         let unusable: Vec<u32> = fail.discard.iter().copied().filter(|it| !unhandled.contains(it)).collect();
         if !unusable.is_empty() {
             self.discard(fail.task, &unusable);
@@ -116,7 +116,6 @@ impl Queues {
         if !state.ended() {
             self.reopen(
                 fail.task,
-                cx.settings.rules(),
                 Reopening {
                     escaped: &fail.causes,
                     discarded: &unhandled,
@@ -136,7 +135,7 @@ impl Queues {
     pub(super) fn release(&mut self, cx: &Context<'_>, release: &Release, out: &mut Out) -> Verdict {
         self.held_lease(cx, release.task, release.fence, "release")?;
         self.note_deserted(release.task);
-        self.note_interruption(release.task, cx.settings.rules());
+        self.note_interruption(release.task);
         self.hand_back(cx, release.task, out);
         let state = self.tables.tasks.get(release.task).map_or(State::Ready, |row| row.state);
         out.reply(&Moved { state })
@@ -150,7 +149,7 @@ impl Queues {
             leases,
             |own, task, _, out| {
                 own.note_deserted(task);
-                own.note_interruption(task, cx.settings.rules());
+                own.note_interruption(task);
                 own.hand_back(cx, task, out);
                 Ok(())
             },
@@ -386,7 +385,7 @@ impl Queues {
         out: &mut Out,
     ) -> Result<State, Refusal> {
         if self.cancel_step(task).is_some() {
-            if cx.settings.rules().keeps_cancels() && !self.has_compensated(task) {
+            if !self.has_compensated(task) {
                 self.warn(task, run::UNFOLLOWED);
             }
             self.complete_cancel(task, cx.now(), cx.settings, out);
@@ -395,7 +394,7 @@ impl Queues {
         if self.repeat_last_pause(cx, task, out) {
             return Ok(State::Ready);
         }
-        self.warn_of_missed_cancel(task, cx.settings.rules());
+        self.warn_of_missed_cancel(task);
         self.drop_question(task);
         self.forget_replies(task);
         if let Some(result) = result {

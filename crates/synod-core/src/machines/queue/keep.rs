@@ -1,7 +1,6 @@
 //! What outlasts the usual retention: request keys of unfinished tasks, unique keys of ended ones, and failed children.
 
 use super::*;
-use crate::rules::Rules;
 use crate::window::{Key, Known};
 use crate::{record, refusal};
 
@@ -93,12 +92,11 @@ impl Queues {
     ///
     /// A child that its parent has dismissed has no owner, and counts as failed even if it is done.
     /// A parent with a grace period also keeps the children that are done, because it may have to undo them.
-    pub(super) fn pin(&mut self, task: Serial, rules: Rules) -> bool {
+    pub(super) fn pin(&mut self, task: Serial) -> bool {
         let Some(&row) = self.tables.tasks.get(task) else { return false };
         let parent = match self.tables.owners.get(task) {
-            Some(owner) => Some(owner.parent)
-                .filter(|it| row.state != State::Done || rules.asks_before_retries() && self.has_grace(*it)),
-            None => self.line_up_from(task).nth(1).filter(|_| rules.asks_before_retries()),
+            Some(owner) => Some(owner.parent).filter(|it| row.state != State::Done || self.has_grace(*it)),
+            None => self.line_up_from(task).nth(1),
         };
         let Some(parent) = parent else { return false };
         let is_needed = self.tables.spawned.first((parent, task, 0), (parent, task, u32::MAX)).is_some()

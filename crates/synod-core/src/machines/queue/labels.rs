@@ -64,12 +64,8 @@ impl Queues {
         parent: Serial,
     ) -> Result<(), Refusal> {
         let is_ending = cx.causes.is_some_and(|it| it.ended.iter().any(|origin| origin.parent == parent));
-        let is_fired = cx.deferred && cx.settings.rules().requests_have_parents();
-        if is_ending
-            || is_fired
-            || !self.tables.leases.has(parent)
-            || !cx.settings.rules().asks_before_retries()
-        {
+
+        if is_ending || cx.deferred || !self.tables.leases.has(parent) {
             return Ok(());
         }
         match self.labels(parent).iter().find(|label| is_replaced(label, own)) {
@@ -92,8 +88,8 @@ impl Queues {
             return Ok(());
         }
         own.iter().try_for_each(|label| check(label))?;
-        let replaces = cx.settings.rules().asks_before_retries();
-        let kept = inherited.iter().filter(|label| !(replaces && is_replaced(label, own))).cloned();
+
+        let kept = inherited.iter().filter(|label| !is_replaced(label, own)).cloned();
         let all: BTreeSet<Box<str>> = own.iter().map(|label| (*label).into()).chain(kept).collect();
         if all.len() > LABELS_MAX {
             return Err(refusal::exhausted(format!(

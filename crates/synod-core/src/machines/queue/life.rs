@@ -249,7 +249,7 @@ impl Queues {
             self.tables.extras.get(task).and_then(|extra| extra.backoff_ms).unwrap_or(settings.backoff_ms);
         let pause = pause_ms.unwrap_or(backoff::pause(first, in_a_row.into(), settings.backoff_max_ms));
         let next = (!self.is_last_attempt(task, settings)).then(|| now.plus(pause));
-        let takes_cancel = !fatal && row.attempts_max > 1 && self.stop_repeats(task, next, settings.rules());
+        let takes_cancel = !fatal && row.attempts_max > 1 && self.stop_repeats(task, next);
         if !takes_cancel && (fatal || next.is_none()) {
             self.drop_question(task);
             self.end(task, State::Dead, now, settings, out);
@@ -298,14 +298,14 @@ impl Queues {
         self.tables.winding_up.del(task);
         self.tables.deadlines.del(task);
         if self.is_cancelling(task) {
-            let is_kept = state == State::Dead && settings.rules().keeps_cancels();
+            let is_kept = state == State::Dead;
             self.with_course(task, |course| {
                 course.cancel.take_if(|_| !is_kept);
                 course.has_waited = false;
             });
         }
         if !self.tables.turns.is_empty() {
-            self.lose_turns(task, state, now, settings.rules(), out);
+            self.lose_turns(task, state, now, out);
         }
         let Some(row) = self.tables.tasks.get(task) else { return };
         let queue = row.queue;
@@ -365,7 +365,7 @@ impl Queues {
     }
 
     fn let_expire(&mut self, task: Serial, settings: &Settings) {
-        if !(settings.rules().keeps_what_runs_need() && self.pin(task, settings.rules())) {
+        if !(settings.rules().keeps_what_runs_need() && self.pin(task)) {
             self.forget(task);
         }
     }

@@ -54,7 +54,7 @@ impl Queues {
         }
         let id = self.limit_id(of);
         self.set_pace(id, limit, out);
-        if let Some(per_ms) = limit.per_ms.filter(|_| cx.settings.rules().applies_retention_at_once()) {
+        if let Some(per_ms) = limit.per_ms {
             self.shorten_pace(id, per_ms, cx.now());
         }
         let row = self.tables.limits.edit(id).expect("a limit has a row");
@@ -88,11 +88,7 @@ impl Queues {
         }
         let until = self.review(id, cx.now());
         out.event(&TaskThrottled { task, name: &of.0, key: is_key, until });
-        self.reopen(
-            task,
-            cx.settings.rules(),
-            Reopening { escaped: &throttle.causes, ..Reopening::default() },
-        );
+        self.reopen(task, Reopening { escaped: &throttle.causes, ..Reopening::default() });
         self.put_back(task, cx.now(), out);
         out.reply(&Limited { until })
     }

@@ -3,7 +3,6 @@
 use super::*;
 use crate::machines::{Halt, Matter, Rank, hold, let_go};
 use crate::refusal::{self, Reason};
-use crate::rules::Rules;
 
 /// Maximum number of tasks that one purge handles.
 const PURGE_MAX: usize = 1_000;
@@ -69,7 +68,7 @@ impl Queues {
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
         let mut reply =
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
-        let (mut spared, families) = (Vec::new(), self.families(&cancel.tasks, cx.settings.rules()));
+        let (mut spared, families) = (Vec::new(), self.families(&cancel.tasks));
         for &task in &cancel.tasks {
             self.note_named(cx, task, cancel, &families);
             if self.reaches_revived(cx, task, cancel.selected_by) {
@@ -147,18 +146,17 @@ impl Queues {
     }
 
     fn stop_holder(&mut self, task: Serial, now: Millis, settings: &Settings) {
-        self.keep_delay(task, settings.rules());
-        self.linger(task, now, settings.rules());
+        self.keep_delay(task);
+        self.linger(task, now);
         self.lose_lease(task, settings);
         self.end_lease(task);
     }
 
-    /// A retry by label must not start a task early. Release 0.3 has no labels, and drops the delay.
-    fn keep_delay(&mut self, task: Serial, rules: Rules) {
+    /// A retry by label must not start a task early.
+    fn keep_delay(&mut self, task: Serial) {
         let is_new =
             self.tables.tasks.get(task).is_some_and(|row| row.attempts == 0) && self.run(task).steps == 0;
         if let Some(at) = self.tables.timers.get(task)
-            && rules.delivers_kept_cancels()
             && is_new
             && self.has_labels(task)
         {
@@ -167,24 +165,17 @@ impl Queues {
     }
 
     pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry<'_>, out: &mut Out) -> Verdict {
-        let asks = cx.settings.rules().asks_before_retries();
         let is_chosen = retry.children.is_some() || retry.keep || !retry.again.is_empty();
-        if is_chosen && !asks {
-            return Err(refusal::unsupported(
-                "`children`, `again` and `keep` need newer rules; upgrade all members of the cluster",
-            ));
-        }
         if retry.from.is_some() && !retry.again.is_empty() {
             return Err(refusal::invalid("`from` and `again` exclude each other; send one of them"));
         }
-        let is_skipped = |task: &Serial| {
-            retry.selected_by.is_some_and(|filter| self.is_stopped_for(*task, filter, cx.settings.rules()))
-        };
+        let is_skipped =
+            |task: &Serial| retry.selected_by.is_some_and(|filter| self.is_stopped_for(*task, filter));
         let (skipped, tasks): (Vec<_>, Vec<_>) = retry.tasks.iter().copied().partition(is_skipped);
-        for &task in tasks.iter().filter(|_| cx.settings.rules().orders_compensations()) {
+        for &task in &tasks {
             let redoes = retry.from.is_some() || !retry.again.is_empty();
             if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || redoes)) {
-                self.check_retry(task, retry, cx.settings.rules())?;
+                self.check_retry(task, retry)?;
             }
         }
         if let Some(step) = retry.from.filter(|_| !tasks.is_empty()) {
@@ -235,16 +226,16 @@ impl Queues {
                 None => {}
             }
             if retry.from.is_none() && !cx.is_outsider {
-                reply.left.extend(self.stopped_revivals(task, cx.settings.rules()));
+                reply.left.extend(self.stopped_revivals(task));
             }
-            let before = (asks && (retry.force || is_chosen)).then(|| self.reopened(task));
-            if !retry.force || !retry.keep && self.needs_keep(task, cx.settings.rules()) {
-                self.check_lost_keys(task, cx.settings.rules())?;
+            let before = (retry.force || is_chosen).then(|| self.reopened(task));
+            if !retry.force || !retry.keep && self.needs_keep(task) {
+                self.check_lost_keys(task)?;
             }
             if retry.force {
-                self.reopen_by_force(task, cx.settings.rules());
+                self.reopen_by_force(task);
                 if retry.keep {
-                    self.withdraw_cancel(task, cx.settings.rules());
+                    self.withdraw_cancel(task);
                 }
             }
             if is_redone {
@@ -256,7 +247,7 @@ impl Queues {
             if let Some(before) = before {
                 self.settle_steps(cx, task, retry, &before, out)?;
             }
-            if asks {
+            if cx.settings.rules().asks_before_retries() {
                 self.settle_children(cx, task, retry, out)?;
             }
             reply.tasks.push(task);
@@ -277,8 +268,7 @@ impl Queues {
             Some(_) => self.shift(task, State::Parked, cx.now(), out),
             None => {
                 self.close_asking(cx, task, None);
-                let keeps_delay = cx.settings.rules().delivers_kept_cancels() && self.has_labels(task);
-                self.resume_in_time(task, keeps_delay, cx.now(), out);
+                self.resume_in_time(task, self.has_labels(task), cx.now(), out);
             }
         }
         out.event(&TaskRetried { task });
@@ -451,9 +441,7 @@ impl Queues {
         while tasks < PURGE_MAX as u64 && self.forget_oldest(queue, cx.settings) {
             tasks += 1;
         }
-        if cx.settings.rules().remembers_all_cancels() {
-            tasks = tasks.saturating_sub(self.tables.pinned.len().saturating_sub(pinned) as u64);
-        }
+        tasks = tasks.saturating_sub(self.tables.pinned.len().saturating_sub(pinned) as u64);
         out.event(&TasksForgotten { tasks });
         Ok(tasks)
     }
@@ -468,9 +456,9 @@ impl Queues {
         let keyed = keyed.filter(|place| place.queue() == queue && !self.tables.ready.has(*place));
         let ready = ready.chain(keyed.map(|place| rows::of_rank(place.number())));
         let waiting = self.tables.waiting.under(queue).map(|(_, task)| task);
-        let is_gentle = cx.settings.rules().loses_no_compensation();
+
         // Waiting tasks first: cancelling a ready task may make a waiting one ready.
-        let open = waiting.chain(ready).filter(|task| !(is_gentle && self.is_cancelling(*task)));
+        let open = waiting.chain(ready).filter(|task| !self.is_cancelling(*task));
         let tasks: Vec<Serial> = open.take(PURGE_MAX).collect();
         self.check_purge(cx, tasks.iter().copied())?;
         for &task in &tasks {
@@ -478,11 +466,7 @@ impl Queues {
                 continue;
             }
             self.note_unwanted(cx, task, out);
-            if is_gentle {
-                self.cancel_tree(task, Some("purged"), cx.now(), cx.settings, out);
-            } else {
-                self.cancel_one(task, Some("purged"), cx.now(), cx.settings, out);
-            }
+            self.cancel_tree(task, Some("purged"), cx.now(), cx.settings, out);
         }
         Ok(tasks.len() as u64)
     }

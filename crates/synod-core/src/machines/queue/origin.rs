@@ -38,7 +38,7 @@ impl Queues {
         if let Some(origin) = noted {
             return self.check_family(cx, origin.root, origin.generation).map(|()| noted);
         }
-        let is_bound = cx.rank < Rank::Person && cx.settings.rules().holds_repeats();
+        let is_bound = cx.rank < Rank::Person;
         self.check_not_cancelled(cx, parent.filter(|_| is_bound))?;
         let held = self.held_by(cx.caller.agent);
         let parent = match (parent, &held[..]) {

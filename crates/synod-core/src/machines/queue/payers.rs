@@ -172,7 +172,7 @@ impl Queues {
             Some(key) => self.covered_by(key),
             None => self.owners_of(task).filter(pays).last().into_iter().chain([task]).collect(),
         };
-        let refunds = self.after_trouble(if settings.rules().tells_cancels_apart() { &tasks } else { &[] });
+        let refunds = self.after_trouble(&tasks);
         for task in tasks {
             if !self.is_unfinished(task) || self.tables.winding_up.has(task) {
                 continue;
@@ -231,8 +231,7 @@ impl Queues {
         self.tables.waiting_calls.put((task, ticket), because.into());
         self.excuse_line(task, now);
         out.event(&TaskProgressed { task });
-        if settings.rules().excuses_waiting_calls()
-            && let Some(lease) = self.tables.leases.edit(task)
+        if let Some(lease) = self.tables.leases.edit(task)
             && let Some(at) = lease.timeout_at.take()
         {
             lease.timeout_left_ms = Some(at.since(now));
@@ -248,8 +247,7 @@ impl Queues {
     ) {
         self.tables.waiting_calls.del(&(task, ticket));
         self.excuse_line(task, now);
-        if settings.rules().excuses_waiting_calls()
-            && !self.has_waiting_call(task)
+        if !self.has_waiting_call(task)
             && let Some(lease) = self.tables.leases.edit(task)
         {
             lease.timeout_at = lease.timeout_left_ms.take().map(|left| now.plus(left)).or(lease.timeout_at);

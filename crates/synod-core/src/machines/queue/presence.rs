@@ -12,10 +12,8 @@ use crate::refusal;
 
 impl Queues {
     pub(super) fn attend(&mut self, cx: &Context<'_>, attend: &Attend, out: &mut Out) -> Verdict {
-        if !cx.may_wait || !cx.settings.rules().compares_workers() {
-            return Err(refusal::unsupported(
-                "`attend` needs fold version 14, and cannot wait inside a transaction; send it by itself",
-            ));
+        if !cx.may_wait {
+            return Err(refusal::unsupported("`attend` cannot wait inside a transaction; send it by itself"));
         }
         let has_room = (self.tables.processes.len() as u64) < cx.settings.parked_max;
         let Some(wait_ms) = attend.wait_ms.filter(|ms| *ms > 0 && has_room) else {

@@ -303,7 +303,7 @@ impl Queues {
             self.tables.dependents.put((dependency, id));
             self.with_extra(dependency, |extra| extra.dependents = Some(extra.dependents.unwrap_or(0) + 1));
         }
-        if let Some(key) = task.exclusive.filter(|_| cx.settings.rules().keeps_transcripts()) {
+        if let Some(key) = task.exclusive {
             self.add_turn(id, key);
         }
         self.tables.extras.put(id, Box::new(extra));

@@ -27,8 +27,7 @@ impl Queues {
         parent: Serial,
         push: &Push<'_>,
     ) -> Option<[u8; 16]> {
-        let is_used = cx.settings.rules().holds_repeats() && cx.settings.common_step_keys == 1;
-        let input = push.input.filter(|_| is_used)?;
+        let input = push.input.filter(|_| cx.settings.common_step_keys == 1)?;
         let (restarts, bytes) = (self.run(parent).restarts, push.body.map_or(0, |body| body.len));
         let above = self.key_base(parent).unwrap_or_else(|| parent.to_string().into());
         let mut content = blake3::Hasher::new();
@@ -132,10 +131,6 @@ impl Queues {
                 out.event(&TaskReady { task });
             }
         }
-    }
-
-    pub(super) fn is_or_was_held(&self, task: Serial) -> bool {
-        self.tables.repeats.has(task) || self.tables.extras.get(task).is_some_and(|extra| extra.was_held)
     }
 
     /// At a retry. Only a yes frees a held task, so a cancel and a retry together must not.

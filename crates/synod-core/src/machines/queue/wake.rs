@@ -38,7 +38,7 @@ impl Queues {
         out: &mut Out,
     ) {
         let stuck_limits = StuckLimits::of(settings);
-        if settings.rules().excuses_waiting_calls() && self.has_waiting_call(task) {
+        if self.has_waiting_call(task) {
             (lease.heard, lease.stuck) = (now, false);
             self.tables.leases.put(task, lease);
         }
@@ -84,14 +84,14 @@ impl Queues {
         self.note_attempt(task, reason, now);
         self.count_expiry(task, &lease, now, settings, out);
         self.note_deserted(task);
-        self.note_interruption(task, settings.rules());
+        self.note_interruption(task);
         if matches!(why, "timeout" | "stuck") && self.is_last_attempt(task, settings) {
-            self.linger(task, now, settings.rules());
+            self.linger(task, now);
         }
         self.lose_lease(task, settings);
         self.end_lease(task);
         // The next holder gets a whole grace period.
-        if settings.rules().renews_grace() && self.is_cancelling(task) {
+        if self.is_cancelling(task) {
             self.tables.deadlines.del(task);
         }
         // Only a task that keeps killing its workers backs off.

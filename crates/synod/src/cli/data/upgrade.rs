@@ -41,7 +41,12 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         }
     }
     if newer {
-        show(place, &told, &done, "this log was written by a newer version of synod; install that version")?;
+        show(
+            place,
+            &told,
+            &done,
+            "this log was written by a newer or an unreleased version of synod; use that version",
+        )?;
         return Ok(Exit::Wrong);
     }
     if older && !check {

@@ -31,8 +31,7 @@ impl Queues {
         }
         if resumes && self.has_compensated(task) {
             return Err(refusal::conflict(format!(
-                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the earliest step whose effect it has undone; {NEW_KEYS}{}",
-                if rules.asks_before_retries() { UNDONE_NOTHING } else { "" }
+                "task {task} has compensated for its cancel; retry it with `--from STEP`, from the earliest step whose effect it has undone; {NEW_KEYS}{UNDONE_NOTHING}"
             )));
         }
         self.cancel_step(task)
@@ -40,12 +39,12 @@ impl Queues {
             .into_iter()
             .for_each(|number| self.delete_step(task, number));
         let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
-        self.reopen(task, rules, Reopening::by_retry(&escaped, is_strict || has_given_up));
-        self.put_cancel_first(task, rules);
+        self.reopen(task, Reopening::by_retry(&escaped, is_strict || has_given_up));
+        self.put_cancel_first(task);
         self.with_course(task, |course| {
             (course.forgiven, course.is_retried, course.outage) = (0, true, None)
         });
-        if rules.asks_before_retries() && resumes {
+        if resumes {
             self.with_course(task, |course| course.warnings.retain(|it| !it.starts_with(UNFOLLOWED)));
         }
         self.unpin(task);
@@ -68,8 +67,7 @@ impl Queues {
         let is_unused = |row: &StepRow| row.order.is_none() || self.followers(parent, step).1.is_empty();
         let has_ended = !self.is_unfinished(parent);
         // A worker that sends `seen` gets no outcome without a number.
-        let is_unseen =
-            |row: &StepRow| rules.orders_compensations() && row.order.is_none() && row.seen.is_some();
+        let is_unseen = |row: &StepRow| row.order.is_none() && row.seen.is_some();
         if self.tables.steps.get(&(parent, step)).is_some_and(|row| {
             row.is_again() || row.has_failed() && (has_ended && is_unused(row) || is_unseen(row))
         }) {
@@ -132,11 +130,10 @@ impl Queues {
             }
             (Some(State::Dead | State::Cancelled), _) => {
                 // Its parent needs its result, unless that has to compensate too.
-                if !(cx.settings.rules().continues_children_with_cancels() && self.owes_cancel(owner.parent))
-                {
+                if !(self.owes_cancel(owner.parent)) {
                     self.with_course(child, |course| course.cancel = None);
                 }
-                self.check_lost_keys(child, cx.settings.rules())?;
+                self.check_lost_keys(child)?;
                 self.continue_child(cx, child, out)
             }
             (Some(_), Some(Owner { parent, step, .. })) => {
@@ -194,13 +191,13 @@ impl Queues {
             )));
         }
         self.unseal(task);
-        self.reopen_renewal(task, retry, name, cx.settings.rules());
+        self.reopen_renewal(task, retry, name);
         let Some(first) = self.beginning_of(task, retry, name) else {
             return Err(refusal::not_found(format!(
                 "task {task} has no step `{name}` with this occurrence; list its steps with `synod queue steps {task}`"
             )));
         };
-        if cx.settings.rules().orders_compensations() && self.undoing_since(task) >= Some(first) {
+        if self.undoing_since(task) >= Some(first) {
             if !retry.force {
                 return Err(refusal::conflict(format!(
                     "task {task} may not have completed its compensation, and `--from` would forget it; retry it without `--from` first, or add `--force`"
@@ -209,10 +206,10 @@ impl Queues {
             self.with_course(task, |course| course.cancel = None);
         }
         let Course { is_strict, is_forced, warnings, .. } = self.course(task);
-        // Older rules have left only a warning. Without `force`, that ends with advice.
+        // A forced retry past a failure leaves only a warning. Without `force`, that ends with advice.
         let says_so = |warning: &str| warning.contains(REOPENED) && warning.ends_with("its failure");
         let is_reordered = is_forced || is_strict && warnings.iter().any(|it| says_so(it));
-        if is_reordered && !retry.force && cx.settings.rules().forces_strict_tasks() {
+        if is_reordered && !retry.force {
             return Err(refusal::conflict(format!(
                 "task {task} has repeated a step out of its turn, and `--from` forgets all that were recorded after `{name}`; {}check those with `synod queue steps {task}`, and add `--force`",
                 if is_forced { "repeat only this step with `--again`, or " } else { "" }
@@ -220,17 +217,13 @@ impl Queues {
         }
         let is_inside =
             !self.is_cancelling(task) && self.cancel_step(task).is_some_and(|cancel| cancel < first);
-        if is_inside
-            && state == State::Cancelled
-            && !retry.force
-            && cx.settings.rules().loses_no_compensation()
-        {
+        if is_inside && state == State::Cancelled && !retry.force {
             return Err(refusal::conflict(format!(
                 "`{name}` has followed the cancel of task {task}; retry it from the earliest step whose effect it has undone, or add `--force`"
             )));
         }
-        if !retry.force && cx.settings.rules().repeats_whole_blocks() {
-            self.check_keys(task, first, name, cx.settings.rules())?;
+        if !retry.force {
+            self.check_keys(task, first, name)?;
         }
         if cx.settings.rules().asks_before_retries() {
             if !retry.force && (is_strict || self.has_grace(task)) {
@@ -286,12 +279,9 @@ impl Queues {
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return State::Cancelled;
         }
-        let (rules, mut doubts) = (cx.settings.rules(), self.course(task).warnings);
-        let cut_off = rules.warns_of_restarts().then(|| self.settle_for_restart(task)).flatten();
-        doubts.retain(|it| {
-            it.contains(LOST_ANSWER) && rules.keeps_doubts()
-                || it.starts_with(CUT_OFF) && rules.warns_of_restarts() && cut_off.is_none()
-        });
+        let mut doubts = self.course(task).warnings;
+        let cut_off = self.settle_for_restart(task);
+        doubts.retain(|it| it.contains(LOST_ANSWER) || it.starts_with(CUT_OFF) && cut_off.is_none());
         doubts.extend(cut_off.map(Into::into));
         self.forget_from(cx, task, 1, "its parent has restarted", out);
         doubts.iter().for_each(|it| self.warn(task, it));
@@ -326,7 +316,7 @@ impl Queues {
             *course = Course {
                 grace_ms: course.grace_ms,
                 is_renewed: course.is_renewed,
-                is_strict: course.is_strict && cx.settings.rules().asks_before_retries(),
+                is_strict: course.is_strict,
                 is_replaced: course.is_replaced,
                 has_doubted: course.has_doubted,
                 cancel: course.cancel.take(),

@@ -10,7 +10,6 @@
 
 use super::super::*;
 use super::stops::Canceller;
-use crate::rules::Rules;
 
 /// The name of the step that tells the program of the cancel.
 const CANCEL: &str = "(cancel)";
@@ -49,10 +48,8 @@ impl Queues {
             self.tables.deadlines.set(task, now.plus(grace_ms));
             self.announce(task);
             // A budget that is used up must not keep it from compensating.
-            if settings.rules().keeps_cancels() {
-                self.tables.winding_up.put(task);
-                out.starved.extend(self.tables.waiting_calls.under(task).next().map(|_| task));
-            }
+            self.tables.winding_up.put(task);
+            out.starved.extend(self.tables.waiting_calls.under(task).next().map(|_| task));
             out.event(&TaskProgressed { task });
             if matches!(
                 self.tables.tasks.get(task).map(|row| row.state),
@@ -75,7 +72,7 @@ impl Queues {
         out: &mut Out,
     ) -> bool {
         // Its children are part of its compensation then.
-        let has_got_it = settings.rules().delivers_kept_cancels() && self.cancel_step(task).is_some();
+        let has_got_it = self.cancel_step(task).is_some();
         let passes_on = !has_got_it && self.tables.awaits.get(task).is_some_and(|awaits| awaits.takes_cancel);
         let goes_on = self.cancel_gently(task, reason, now, settings, out);
         if goes_on && passes_on {
@@ -93,8 +90,7 @@ impl Queues {
         out: &mut Out,
     ) {
         let has_begun = self.cancel_step(task).is_some() || self.tables.spawned.first_under(task).is_some();
-        let kept =
-            self.course(task).cancel.filter(|_| has_begun && cx.settings.rules().orders_compensations());
+        let kept = self.course(task).cancel.filter(|_| has_begun);
         self.cancel_one(task, reason, cx.now(), cx.settings, out);
         if kept.is_some() {
             self.with_course(task, |course| course.cancel = kept);
@@ -105,13 +101,11 @@ impl Queues {
     ///
     /// A child does not keep it if its parent has sent the cancel, or has made up for it.
     pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>) {
-        let (reason, rules) = (cancel.reason, cx.settings.rules());
-        let is_withdrawn = rules.remembers_all_cancels() && !self.is_own_child(cx, task);
-        let is_selected = (cancel.selected_by.is_some() || is_withdrawn)
-            && rules.tells_cancels_apart()
-            && self.left_behind_by(task, rules).is_none();
-        if cx.settings.rules().loses_no_compensation()
-            && !cx.is_outsider
+        let reason = cancel.reason;
+        let is_withdrawn = !self.is_own_child(cx, task);
+        let is_selected =
+            (cancel.selected_by.is_some() || is_withdrawn) && self.left_behind_by(task).is_none();
+        if !cx.is_outsider
             && self.course(task).grace_ms.is_some()
             && (is_selected || self.tables.owners.get(task).is_none())
             && !self.has_given_up(task)
@@ -125,8 +119,8 @@ impl Queues {
     }
 
     /// Takes back the failures of children that a retry does not reopen. A run that has not acted on them would die again before its cancel.
-    pub(super) fn put_cancel_first(&mut self, task: Serial, rules: Rules) {
-        if !(rules.delivers_kept_cancels() && self.owes_cancel(task) && self.course(task).has_passed_cancel) {
+    pub(super) fn put_cancel_first(&mut self, task: Serial) {
+        if !(self.owes_cancel(task) && self.course(task).has_passed_cancel) {
             return;
         }
         let rows = || self.steps_after(task, 0);
@@ -169,16 +163,16 @@ impl Queues {
         self.is_cancelling(task) && self.cancel_step(task).is_none()
     }
 
-    pub(super) fn note_underway(&mut self, task: Serial, rules: Rules, is_underway: bool) {
-        if rules.keeps_cancels() && self.tables.courses.get(task).is_some_and(|it| it.grace_ms.is_some()) {
+    pub(super) fn note_underway(&mut self, task: Serial, is_underway: bool) {
+        if self.tables.courses.get(task).is_some_and(|it| it.grace_ms.is_some()) {
             self.with_course(task, |course| course.is_underway = is_underway);
         }
     }
 
     /// Notes that a holder has lost or released a task, unless it has said that no step was running.
-    pub(in super::super) fn note_interruption(&mut self, task: Serial, rules: Rules) {
+    pub(in super::super) fn note_interruption(&mut self, task: Serial) {
         let may_be_in_step = self.tables.courses.get(task).is_some_and(|it| it.is_renewed && it.is_underway);
-        if rules.remembers_interruptions() && may_be_in_step {
+        if may_be_in_step {
             self.with_course(task, |course| course.owes_repeat = true);
         }
     }
@@ -186,21 +180,16 @@ impl Queues {
     /// The end of the grace period, if a new holder must begin no step.
     ///
     /// A step that was interrupted may have had its effect. So its next holder repeats it, and learns of the cancel from its record.
-    pub(in super::super) fn cancel_at_claim(
-        &mut self,
-        task: Serial,
-        rules: Rules,
-        now: Millis,
-    ) -> Option<Millis> {
+    pub(in super::super) fn cancel_at_claim(&mut self, task: Serial, now: Millis) -> Option<Millis> {
         let course = self.tables.courses.get(task)?;
         let (grace_ms, was_underway) = (course.grace_ms?, course.is_underway);
-        let is_first = rules.keeps_cancels() && !was_underway && self.owes_cancel(task);
+        let is_first = !was_underway && self.owes_cancel(task);
         if self.is_cancelling(task) && (is_first || self.tables.deadlines.get(task).is_none()) {
             self.tables.deadlines.set(task, now.plus(grace_ms));
         }
-        self.note_underway(task, rules, true);
+        self.note_underway(task, true);
         self.with_course(task, |course| {
-            course.owes_repeat = was_underway && rules.renews_grace();
+            course.owes_repeat = was_underway;
             course.has_repeated_pause &= !was_underway;
         });
         self.tables.deadlines.get(task).filter(|_| self.owes_cancel(task) && !was_underway)
@@ -210,13 +199,8 @@ impl Queues {
     ///
     /// A step that has failed may have had its effect, so attempts repeat it for half of the grace period.
     /// This happens once, because a shielded step runs anyway, and the next holder gets a whole period.
-    pub(in super::super) fn stop_repeats(
-        &mut self,
-        task: Serial,
-        next: Option<Millis>,
-        rules: Rules,
-    ) -> bool {
-        let Some(end) = self.tables.deadlines.get(task).filter(|_| rules.limits_repeats()) else {
+    pub(in super::super) fn stop_repeats(&mut self, task: Serial, next: Option<Millis>) -> bool {
+        let Some(end) = self.tables.deadlines.get(task) else {
             return false;
         };
         let Course { grace_ms: Some(grace_ms), has_waited: false, owes_repeat: false, .. } =
@@ -257,9 +241,7 @@ impl Queues {
         self.end_step(task, number, StepState::Done, cx.now(), None);
         self.cancel_children(task, cx.now(), cx.settings, out);
         // The compensation must not inherit the long pauses of an outage before it.
-        if cx.settings.rules().limits_repeats() {
-            self.note_progress(task, cx.caller.agent, true);
-        }
+        self.note_progress(task, cx.caller.agent, true);
         if self.course(task).has_waited {
             self.warn_of_stopped_repeats(task);
         }
@@ -274,7 +256,7 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) -> Vec<u32> {
-        self.with_course(task, |course| course.has_passed_cancel = settings.rules().orders_compensations());
+        self.with_course(task, |course| course.has_passed_cancel = true);
         let (reason, mut steps, mut cut_off) =
             (format!("its parent, task {task}, was cancelled"), Vec::new(), None);
         for (_, child) in self.tables.children.under(task).collect::<Vec<_>>() {
@@ -285,7 +267,7 @@ impl Queues {
                 cut_off = Some(child);
             }
         }
-        if let Some(child) = cut_off.filter(|_| settings.rules().orders_compensations()) {
+        if let Some(child) = cut_off {
             self.warn(task, &format!(
             "its child, task {child}, was cancelled while it ran; check whether it had its effect, and give its worker a `cancel_grace`"
         ));
@@ -351,10 +333,10 @@ impl Queues {
     }
 
     /// Sets the grace period. A longer one also applies to a cancel that is under way.
-    pub(super) fn set_grace(&mut self, task: Serial, grace_ms: u64, renews: bool, rules: Rules) {
+    pub(super) fn set_grace(&mut self, task: Serial, grace_ms: u64, renews: bool) {
         let more = grace_ms.saturating_sub(self.course(task).grace_ms.unwrap_or(grace_ms));
         self.with_course(task, |course| (course.grace_ms, course.is_renewed) = (Some(grace_ms), renews));
-        let is_running = rules.renews_grace() && self.is_cancelling(task);
+        let is_running = self.is_cancelling(task);
         if let Some(end) = self.tables.deadlines.get(task).filter(|_| is_running) {
             self.tables.deadlines.set(task, end.plus(more));
         }
@@ -369,7 +351,7 @@ impl Queues {
         out: &mut Out,
     ) {
         if self.is_cancelling(task) {
-            let kept = self.course(task).cancel.filter(|_| settings.rules().keeps_cancels());
+            let kept = self.course(task).cancel;
             if self.excuse_line(task, now) || self.awaits_renewal(task, now) {
                 return;
             }
@@ -404,9 +386,9 @@ impl Queues {
     ) {
         if !self.tables.leases.has(task) {
             self.note_cancel(task, reason, now, out);
-            if !(settings.rules().remembers_interruptions() && self.course(task).owes_repeat) {
+            if !(self.course(task).owes_repeat) {
                 // It was given back between two steps, and has no money for the next.
-                self.note_underway(task, settings.rules(), false);
+                self.note_underway(task, false);
             }
         }
         self.cancel_gently(task, Some(reason), now, settings, out);

@@ -43,7 +43,7 @@ impl Queues {
             known.and_then(|(number, row)| Some((number, row.child()?, row.is_again())))
         {
             if is_again {
-                self.check_same_input(parent, number, push.input, cx.settings.rules())?;
+                self.check_same_input(parent, number, push.input)?;
             }
             if !is_again || self.retry_child(cx, child, Owner { parent, step: number, depth }, queue, out)? {
                 return Ok(Pushed {
@@ -75,9 +75,7 @@ impl Queues {
                 if self.is_unfinished(former) {
                     self.dismiss_child(former, "its parent has replaced it", cx.now(), cx.settings, out);
                 }
-                if cx.settings.rules().continues_protected_children() {
-                    self.note_replaced(former);
-                }
+                self.note_replaced(former);
                 self.tables.owners.del(former);
                 self.unpin(former);
                 self.reopen_step(parent, step, pushed.task);

@@ -8,7 +8,6 @@ use super::outdated::examples;
 use super::reopen::Reopening;
 use super::undone::still_cancelling;
 use crate::refusal::conflict;
-use crate::rules::Rules;
 use std::collections::BTreeSet;
 use synod_values::steps::REOPENED;
 
@@ -59,15 +58,12 @@ impl Queues {
             }
             // The child loses its cancel when its parent continues it, and then wants its own children back.
             let owes = |(parent, _)| self.owes_cancel(parent) && !resumed.contains(&parent);
-            let lost = self.course(child).cancel.filter(|_| {
-                cx.settings.rules().continues_children_with_cancels()
-                    && !self.spawn_of(child).is_some_and(owes)
-            });
+            let lost = self.course(child).cancel.filter(|_| !self.spawn_of(child).is_some_and(owes));
             if lost.is_some() {
                 resumed.insert(child);
                 self.with_course(child, |course| course.cancel = None);
             }
-            left.extend(self.revived_children(child, &self.reopened_by_retry(child, cx.settings.rules())));
+            left.extend(self.revived_children(child, &self.reopened_by_retry(child)));
             if lost.is_some() {
                 self.with_course(child, |course| course.cancel = lost);
             }
@@ -153,10 +149,10 @@ impl Queues {
     }
 
     /// The numbers of the steps that a plain retry would reopen, in their order.
-    fn reopened_by_retry(&self, task: Serial, rules: Rules) -> Vec<u32> {
+    fn reopened_by_retry(&self, task: Serial) -> Vec<u32> {
         let Course { escaped, is_strict, has_given_up, .. } = self.course(task);
         let how = Reopening::by_retry(&escaped, is_strict || has_given_up);
-        self.reopenable(task, rules, how).iter().map(|failure| failure.number).collect()
+        self.reopenable(task, how).iter().map(|failure| failure.number).collect()
     }
 
     /// The calls that a program has made after it has got its cancel.
@@ -171,14 +167,14 @@ impl Queues {
     }
 
     /// Lets a task that has handled its cancel go on with all its results and idempotency keys.
-    pub(in super::super) fn withdraw_cancel(&mut self, task: Serial, rules: Rules) {
+    pub(in super::super) fn withdraw_cancel(&mut self, task: Serial) {
         let Some(cancel) =
             self.cancel_step(task).filter(|_| !self.is_cancelling(task) && self.follows_cancel(task))
         else {
             return;
         };
         let handlers = examples(self.handlers(task));
-        self.lose_keys_before(task, cancel, rules);
+        self.lose_keys_before(task, cancel);
         let is_passed =
             |row: &StepRow| row.state == StepState::Cancelled && row.order.is_none_or(|it| it > cancel);
         let rows: Vec<_> = self.steps_after(task, 0).map(|(number, row)| (number, row.clone())).collect();
@@ -201,7 +197,7 @@ impl Queues {
     /// Lets a task go on where its cancel has met it, with the same idempotency keys.
     fn forget_cancel(&mut self, cx: &Context<'_>, task: Serial, cancel: u32, out: &mut Out) {
         self.with_course(task, |course| course.cancel = None);
-        self.lose_keys_before(task, cancel, cx.settings.rules());
+        self.lose_keys_before(task, cancel);
         self.drop_steps(cx, task, cancel, "its parent is retried", out);
     }
 }

@@ -8,7 +8,6 @@
 //! Other holders than workers would never report their end, and lose their keys at once.
 
 use super::super::*;
-use crate::rules::Rules;
 
 /// As long as the SDKs wait for the steps of a block that an error has left.
 const LINGER_MS: u64 = 30_000;
@@ -18,13 +17,12 @@ const STAND_IN: u32 = u32::MAX;
 
 impl Queues {
     /// Call it before the lease ends.
-    pub(in super::super) fn linger(&mut self, task: Serial, now: Millis, rules: Rules) {
+    pub(in super::super) fn linger(&mut self, task: Serial, now: Millis) {
         let Some(&LeaseRow { fence, agent, process, .. }) = self.tables.leases.get(task) else { return };
         let own = self.tables.turns_of.range((task, 0)..=(task, u32::MAX));
         let held = own.filter(|(member, (key, _))| self.holder_of(key) == Some(**member));
         let keys: Vec<_> = held.map(|(_, (key, _))| key.clone()).collect();
-        if keys.is_empty() || !rules.lets_keys_linger() || process.is_none() && !self.course(task).is_renewed
-        {
+        if keys.is_empty() || process.is_none() && !self.course(task).is_renewed {
             return;
         }
         for key in &keys {

@@ -4,7 +4,6 @@
 //! Any other call has had an effect or taken a value, which that would hide from the handler. So the task is done, with a warning.
 
 use super::super::*;
-use crate::rules::Rules;
 
 /// The warning for a task that was cancelled, and became done without learning that.
 pub(super) const MISSED: &str = "it was cancelled, but became done before a call could raise that; undo its work yourself if the cancel must hold";
@@ -17,19 +16,19 @@ impl Queues {
         task: Serial,
         out: &mut Out,
     ) -> bool {
-        let (Some(number), rules) = (self.pause_to_repeat(cx, task), cx.settings.rules()) else {
+        let Some(number) = self.pause_to_repeat(cx, task) else {
             return false;
         };
         self.delete_step(task, number);
         self.with_course(task, |course| course.has_repeated_pause = true);
-        self.note_underway(task, rules, false);
+        self.note_underway(task, false);
         self.put_back(task, cx.now(), out);
         true
     }
 
     /// The number of a sleep of no length that nothing has followed. A replay that has passed it with a known cancel would do so again.
     pub(in super::super) fn pause_to_repeat(&self, cx: &Context<'_>, task: Serial) -> Option<u32> {
-        if !(cx.settings.rules().repeats_last_pauses() && self.owes_cancel(task))
+        if !(self.owes_cancel(task))
             || self.course(task).has_repeated_pause
             || cx.causes.is_some_and(|causes| causes.has_follow_ups)
         {
@@ -45,14 +44,11 @@ impl Queues {
     }
 
     /// Before a task becomes done. A parent that has passed the cancel on gets the result, and undoes it.
-    pub(in super::super) fn warn_of_missed_cancel(&mut self, task: Serial, rules: Rules) {
+    pub(in super::super) fn warn_of_missed_cancel(&mut self, task: Serial) {
         let undoes = |parent: Serial| {
             self.is_cancelling(parent) || self.is_unfinished(parent) && self.is_dismissed(task)
         };
-        if rules.remembers_all_cancels()
-            && self.is_cancelling(task)
-            && !self.owners_of(task).next().is_some_and(undoes)
-        {
+        if self.is_cancelling(task) && !self.owners_of(task).next().is_some_and(undoes) {
             self.warn(task, MISSED);
         }
     }

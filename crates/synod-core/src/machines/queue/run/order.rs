@@ -69,11 +69,11 @@ impl Queues {
         self.held_lease(cx, it.task, it.fence, "annotate")?;
         self.begin_course(it.task);
         if let Some(grace_ms) = it.cancel_grace_ms {
-            self.set_grace(it.task, grace_ms, it.renews, cx.settings.rules());
-        } else if it.renews && cx.settings.rules().lets_keys_linger() {
+            self.set_grace(it.task, grace_ms, it.renews);
+        } else if it.renews {
             self.with_course(it.task, |course| course.is_renewed = true);
         }
-        self.note_underway(it.task, cx.settings.rules(), !it.rests || self.course(it.task).owes_repeat);
+        self.note_underway(it.task, !it.rests || self.course(it.task).owes_repeat);
         if let Some(warning) = it.warning {
             self.warn(it.task, warning);
         }

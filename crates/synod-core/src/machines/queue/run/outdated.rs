@@ -7,7 +7,6 @@ use super::super::*;
 use super::rows::Details;
 use super::undone::NEW_KEYS;
 use crate::refusal::{conflict, not_found};
-use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
 use synod_values::steps::{FORGOTTEN, KEPT, OUTDATED, REOPENED, series};
 
@@ -85,8 +84,8 @@ impl Queues {
                 address(row)
             )));
         }
-        self.check_before_cancel(task, &results, cx.settings.rules())?;
-        if !retry.force && cx.settings.rules().tells_cancels_apart() {
+        self.check_before_cancel(task, &results)?;
+        if !retry.force {
             results.keys().try_for_each(|number| self.check_not_undone(task, *number))?;
         }
         let numbers = results.keys().chain(redone.iter().map(|it| &it.0));
@@ -95,9 +94,9 @@ impl Queues {
         for (number, row) in &results {
             known.extend(self.forget_one(cx, task, *number, row, out)?);
         }
-        let forgotten = results.values().filter(|_| cx.settings.rules().marks_repeated_results());
+        let forgotten = results.values();
         self.check_around(task, failed.values().chain(forgotten))?;
-        self.reopen_handled(task, &failed.keys().copied().collect(), cx.settings.rules());
+        self.reopen_handled(task, &failed.keys().copied().collect());
 
         let rows = || self.steps_after(task, 0);
         let numbered: Vec<_> =
@@ -131,7 +130,7 @@ impl Queues {
             | self.check_followers(task, &inputs.collect::<Vec<_>>(), &[], retry.keep)?
             | out_of_turn.is_some();
         if is_forced {
-            self.check_left_blocks(task, &numbered, cx.settings.rules())?;
+            self.check_left_blocks(task, &numbered)?;
         }
         for outer in sums.iter().filter(|_| !retry.keep) {
             let path = outer.path();
@@ -170,13 +169,8 @@ impl Queues {
     }
 
     /// The cancel would meet the repeated step, and the program would not reach its compensation.
-    fn check_before_cancel(
-        &self,
-        task: Serial,
-        results: &BTreeMap<u32, StepRow>,
-        rules: Rules,
-    ) -> Result<(), Refusal> {
-        let is_kept = rules.marks_repeated_results() && self.is_cancelling(task);
+    fn check_before_cancel(&self, task: Serial, results: &BTreeMap<u32, StepRow>) -> Result<(), Refusal> {
+        let is_kept = self.is_cancelling(task);
         match results.range(..self.cancel_step(task).unwrap_or(u32::MAX)).next().filter(|_| is_kept) {
             Some((_, row)) => Err(conflict(format!(
                 "task {task} has yet to compensate for its cancel, and needs the result of `{}` for that; leave it out of `--again`",
@@ -192,10 +186,9 @@ impl Queues {
         task: Serial,
         number: u32,
         input: Option<u32>,
-        rules: Rules,
     ) -> Result<(), Refusal> {
         let differs = |row: &&StepRow| row.input.zip(input).is_some_and(|(old, new)| old != new);
-        let row = self.tables.steps.get(&(task, number)).filter(|_| rules.marks_repeated_results());
+        let row = self.tables.steps.get(&(task, number));
         let Some(child) = row.filter(differs).and_then(StepRow::child) else { return Ok(()) };
         match self.steps_after(task, 0).find(|(_, row)| is_forgotten(row)) {
             Some((_, row)) => Err(conflict(format!(

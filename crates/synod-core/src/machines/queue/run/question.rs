@@ -5,7 +5,6 @@ use super::rows::Details;
 use crate::entry::Payload;
 use crate::machines::{hold, let_go};
 use crate::refusal;
-use crate::rules::Rules;
 
 /// How many numbers of a task are left out after requests were lost.
 const NUMBERS_SKIPPED: u32 = 1_000_000;
@@ -44,8 +43,8 @@ impl Queues {
     }
 
     /// Leaves out the ids that lost requests may have given, so that the answer to a lost question fits no new one.
-    pub(in super::super) fn skip_numbers(&mut self, rules: Rules) {
-        let may_ask = |row: &TaskRow| !row.state.ended() && rules.asks_before_retries();
+    pub(in super::super) fn skip_numbers(&mut self) {
+        let may_ask = |row: &TaskRow| !row.state.ended();
         let tasks: Vec<_> = self.tables.tasks.iter().filter(|it| may_ask(it.1)).map(|it| it.0).collect();
         for task in tasks {
             self.with_run(task, |run| run.newest = run.newest.saturating_add(NUMBERS_SKIPPED));

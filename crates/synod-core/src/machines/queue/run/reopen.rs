@@ -15,7 +15,6 @@
 //! For a strict task, `force` reopens only the failures that have ended it: a fallback may have replaced the others.
 
 use super::super::*;
-use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
 use synod_values::steps::{REOPENED, series};
 
@@ -66,8 +65,8 @@ pub(in super::super) enum Sequel {
 }
 
 /// The failures that have ended an attempt, and that its program has not acted on, whatever has followed them.
-pub(in super::super) fn unhandled(fail: &Fail<'_>, rules: Rules) -> Vec<u32> {
-    let is_meant = |order: &u32| rules.trusts_unhandled_failures() && fail.causes.contains(order);
+pub(in super::super) fn unhandled(fail: &Fail<'_>) -> Vec<u32> {
+    let is_meant = |order: &u32| fail.causes.contains(order);
     fail.discard.iter().copied().filter(is_meant).collect()
 }
 
@@ -94,14 +93,14 @@ impl Failure {
 }
 
 impl Queues {
-    pub(super) fn failures(&self, task: Serial, inside: &str, is_strict: bool, rules: Rules) -> Vec<Failure> {
+    pub(super) fn failures(&self, task: Serial, inside: &str, is_strict: bool) -> Vec<Failure> {
         let failed = self.steps_after(task, 0).filter(|(_, row)| row.has_failed() && !row.is_again());
         let failed: Vec<_> = failed.filter(|(_, row)| row.is_inside(inside)).collect();
         if failed.is_empty() {
             return Vec::new();
         }
         let (mut acted, mut done) = (BTreeMap::<&str, u32>::new(), BTreeSet::new());
-        let began = if rules.separates_branches() { self.beginnings(task) } else { BTreeMap::new() };
+        let began = self.beginnings(task);
         let mut newest = 0;
         let is_nested = failed.iter().any(|(_, row)| row.inside.is_some());
         for (number, row) in
@@ -129,8 +128,7 @@ impl Queues {
             causes: row.details.as_ref().map(|details| details.causes.clone()).unwrap_or_default(),
             is_followed: row.order.zip(seen_by(row)).is_some_and(|(order, seen)| order <= seen),
             needs_operator: row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some()),
-            is_of_saga: rules.orders_compensations()
-                && row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some() && has_grace),
+            is_of_saga: row.details.as_ref().is_some_and(|it| it.is_last || it.child.is_some() && has_grace),
         };
         // A task that handles its cancel must not revive the children from before it.
         let is_passed = self.is_cancelling(task) && self.course(task).has_passed_cancel;
@@ -138,14 +136,12 @@ impl Queues {
         // Like a failed step, a dead child may have had its effect, so it goes on before the cancel.
         // So does one that has outlasted the death of its parent, and has not learnt of that.
         let has_outlasted = |child: Serial| {
-            rules.remembers_all_cancels()
-                && !self.tables.owners.has(child)
+            !self.tables.owners.has(child)
                 && (self.state_of(child) == Some(State::Done)
                     || self.is_cancelling(child) && self.opened(child).recorded_cancel(child).is_none())
         };
         let goes_on = |child: Serial, row: &StepRow| {
-            rules.delivers_kept_cancels()
-                && cancel == u32::MAX
+            cancel == u32::MAX
                 && (row.state == StepState::Dead || has_outlasted(child))
                 && self.tables.tasks.has(child)
                 && !self.has_given_up(child)
@@ -164,14 +160,14 @@ impl Queues {
     }
 
     /// Reopens failures by the first two rules, and returns the numbers of their outcomes.
-    pub(in super::super) fn reopen(&mut self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<u32> {
-        let failures = self.reopenable(task, rules, how);
+    pub(in super::super) fn reopen(&mut self, task: Serial, how: Reopening<'_>) -> Vec<u32> {
+        let failures = self.reopenable(task, how);
         self.reopen_all(task, &failures);
         failures.iter().filter_map(|failure| failure.order).collect()
     }
 
-    pub(super) fn reopenable(&self, task: Serial, rules: Rules, how: Reopening<'_>) -> Vec<Failure> {
-        let mut failures = self.failures(task, how.inside, how.is_strict, rules);
+    pub(super) fn reopenable(&self, task: Serial, how: Reopening<'_>) -> Vec<Failure> {
+        let mut failures = self.failures(task, how.inside, how.is_strict);
         failures.retain(|failure| how.by_operator || !failure.needs_operator);
         for failure in &mut failures {
             failure.is_followed &= !failure.order.is_some_and(|order| how.discarded.contains(&order));
@@ -179,22 +175,20 @@ impl Queues {
         let unfollowed = failures.iter().filter(|it| !it.is_followed).filter_map(|it| it.order);
         let escaped = with_causes(&failures, unfollowed.chain(how.escaped.iter().copied()));
         failures.retain(|failure| !failure.is_followed || !how.is_strict && failure.is_in(&escaped));
-        self.spare_withdrawn(task, &mut failures, rules);
+        self.spare_withdrawn(task, &mut failures);
         failures
     }
 
     /// Lets the retry that follows go past the failures of a saga.
-    pub(in super::super) fn reopen_by_force(&mut self, task: Serial, rules: Rules) {
+    pub(in super::super) fn reopen_by_force(&mut self, task: Serial) {
         self.unseal(task);
-        if let Course { has_given_up: true, is_strict: true, escaped, .. } = self.course(task)
-            && rules.forces_strict_tasks()
-        {
-            let mut failures = self.failures(task, "", true, rules);
-            let is_cut = escaped.len() >= CAUSES_MAX && rules.asks_before_retries();
+        if let Course { has_given_up: true, is_strict: true, escaped, .. } = self.course(task) {
+            let mut failures = self.failures(task, "", true);
+            let is_cut = escaped.len() >= CAUSES_MAX;
             let rest = if is_cut { self.rest_of_batches(task, &failures, &escaped) } else { Vec::new() };
             let escaped = with_causes(&failures, escaped.into_iter().chain(rest));
             failures.retain(|failure| failure.is_in(&escaped));
-            self.spare_withdrawn(task, &mut failures, rules);
+            self.spare_withdrawn(task, &mut failures);
             self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
@@ -202,8 +196,8 @@ impl Queues {
         }
         self.with_course(task, |course| course.has_given_up = false);
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
-            let mut failures = self.failures(task, "", false, rules);
-            self.spare_withdrawn(task, &mut failures, rules);
+            let mut failures = self.failures(task, "", false);
+            self.spare_withdrawn(task, &mut failures);
             self.spare_replaced(task, &mut failures, None);
             self.reopen_all(task, &failures);
         }
@@ -220,8 +214,8 @@ impl Queues {
     }
 
     /// Reopens the failures of the steps with these numbers and their causes, although the program has handled them.
-    pub(super) fn reopen_handled(&mut self, task: Serial, numbers: &BTreeSet<u32>, rules: Rules) {
-        let mut failures = self.failures(task, "", true, rules);
+    pub(super) fn reopen_handled(&mut self, task: Serial, numbers: &BTreeSet<u32>) {
+        let mut failures = self.failures(task, "", true);
         let named = failures.iter().filter(|it| numbers.contains(&it.number)).filter_map(|it| it.order);
         let mut meant = with_causes(&failures, named);
         // A step that has failed of one of them would hide it from the replay.
@@ -284,21 +278,20 @@ impl Queues {
     }
 
     /// The program has compensated for a failure. That also settles a cancel that came after the failure.
-    fn note_given_up(&mut self, task: Serial, failure: &Failure, rules: Rules) {
-        let is_settled = rules.orders_compensations()
-            && self.cancel_step(task).is_none_or(|cancel| failure.order < Some(cancel));
+    fn note_given_up(&mut self, task: Serial, failure: &Failure) {
+        let is_settled = self.cancel_step(task).is_none_or(|cancel| failure.order < Some(cancel));
         self.with_course(task, |course| {
-            course.has_given_up = rules.keeps_cancels();
+            course.has_given_up = true;
             course.cancel.take_if(|_| is_settled);
         });
     }
 
     /// Notes a failed attempt, and applies the rules that decide whether there is another one.
-    pub(in super::super) fn sequel(&mut self, fail: &Fail<'_>, rules: Rules) -> Sequel {
+    pub(in super::super) fn sequel(&mut self, fail: &Fail<'_>) -> Sequel {
         let task = fail.task;
         let Some(before) = self.tables.courses.get(task).cloned() else { return Sequel::Usual };
-        let mut failures = self.failures(task, "", fail.strict, rules);
-        let unhandled = unhandled(fail, rules);
+        let mut failures = self.failures(task, "", fail.strict);
+        let unhandled = unhandled(fail);
         for failure in &mut failures {
             failure.is_followed &= !failure.order.is_some_and(|order| unhandled.contains(&order));
         }
@@ -311,16 +304,11 @@ impl Queues {
         });
         let escaped = with_causes(&failures, fail.causes.iter().copied());
         if let Some(stays) = failures.iter().find(|it| fail.strict && it.is_followed && it.is_in(&escaped)) {
-            self.note_given_up(task, stays, rules);
+            self.note_given_up(task, stays);
             let (name, followers) = self.followers(task, stays.number);
-            let is_advised = !(stays.needs_operator && rules.knows_last_tries());
-            let advice = if is_advised { "give such steps `retries`, and " } else { "" };
-            let again = match rules.forces_strict_tasks() {
-                true => format!(
-                    "if that has undone nothing, try it again with `synod queue retry {task} --force`"
-                ),
-                false => format!("run this task again with `synod queue retry {task} --from STEP`"),
-            };
+            let advice = if stays.needs_operator { "" } else { "give such steps `retries`, and " };
+            let again =
+                format!("if that has undone nothing, try it again with `synod queue retry {task} --force`");
             self.warn(
                 task,
                 &format!("the failure of `{name}` stays, because {followers} followed it; {advice}{again}"),
@@ -328,13 +316,13 @@ impl Queues {
             return Sequel::Fatal;
         }
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && it.is_in(&escaped)) {
-            self.note_given_up(task, stays, rules);
+            self.note_given_up(task, stays);
             self.note_needs_force(task, stays);
         }
         if failures.iter().any(|it| it.needs_operator && it.is_in(&escaped)) {
             return Sequel::Fatal;
         }
-        self.spare_withdrawn(task, &mut failures, rules);
+        self.spare_withdrawn(task, &mut failures);
         let spares = !is_explained && self.spare_replaced(task, &mut failures, Some(fail));
         if let Some(stays) = failures.iter().find(|it| it.needs_force() && is_own && !fail.strict) {
             self.note_needs_force(task, stays);

@@ -7,11 +7,6 @@ use super::super::*;
 use crate::rules::Rules;
 use std::collections::BTreeSet;
 
-/// How many descendants one cancel looks at under older rules, from the newest.
-const LOOKS_MAX: usize = 100_000;
-/// How many of those that have failed it looks at under older rules.
-const FAILED_MAX: usize = 10_000;
-
 impl Queues {
     /// Whether a cancel that names this task has to look for them. One by a label names them itself.
     pub(in super::super) fn reaches_revived(
@@ -20,11 +15,8 @@ impl Queues {
         task: Serial,
         filter: Option<&str>,
     ) -> bool {
-        let rules = cx.settings.rules();
-        let is_label = |filter| {
-            !rules.cancels_below_ended_tasks() || self.labelled(filter, task..=task).next().is_some()
-        };
-        rules.remembers_all_cancels() && !cx.is_outsider && !filter.is_some_and(is_label)
+        let is_label = |filter| self.labelled(filter, task..=task).next().is_some();
+        cx.settings.rules().remembers_all_cancels() && !cx.is_outsider && !filter.is_some_and(is_label)
     }
 
     /// Before the cancel of a task: cancels those below it. Returns those of sagas instead, because they may be refunds.
@@ -35,7 +27,7 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) -> Vec<Serial> {
-        let mut revived = self.revived_below(task, settings.rules());
+        let mut revived = self.revived_below(task);
         revived.retain(|child| self.doomed_by(*child).is_none() && !self.is_cancelling(*child));
         let is_of_saga =
             |child: &Serial| self.owners_of(*child).take_while(|it| *it >= task).any(|it| self.is_saga(it));
@@ -58,7 +50,7 @@ impl Queues {
         out: &mut Out,
     ) {
         let spared = self.cancel_revived(task, now, settings, out);
-        if let Some(first) = spared.first().filter(|_| settings.rules().follows_lone_retries()) {
+        if let Some(first) = spared.first() {
             self.warn(task, &format!(
                 "retried children of a saga have outlasted its cancel (tasks: {}, the first is {first}); cancel those that are no refunds",
                 spared.len()
@@ -89,24 +81,20 @@ impl Queues {
     }
 
     /// Those below an ended task that its retry would not continue.
-    pub(in super::super) fn stopped_revivals(&self, task: Serial, rules: Rules) -> Vec<Serial> {
+    pub(in super::super) fn stopped_revivals(&self, task: Serial) -> Vec<Serial> {
         // What is below a withdrawn task is not wanted either.
         let is_wanted = |it: Serial| self.stop_of(it).is_none_or(|filter| filter.is_some());
-        let mut found = if rules.follows_lone_retries() {
-            self.with_descendants(task, usize::MAX, is_wanted)
-        } else {
-            Vec::new()
-        };
+        let mut found = self.with_descendants(task, is_wanted);
         found.retain(|it| *it != task && self.is_stopped_revival(*it));
         if !found.is_empty() {
-            let continued: BTreeSet<_> = self.continued_below(task, rules).into_iter().collect();
+            let continued: BTreeSet<_> = self.continued_below(task).into_iter().collect();
             found.retain(|it| !continued.contains(it));
         }
         found
     }
 
-    pub(super) fn why_revivals(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
-        let stopped = self.stopped_revivals(task, rules);
+    pub(super) fn why_revivals(&self, task: Serial, say: &mut impl FnMut(String)) {
+        let stopped = self.stopped_revivals(task);
         if let Some(first) = stopped.first() {
             say(format!(
                 "its retry does not continue the descendants that were retried alone (tasks: {}, the first is {first}); retry them again",
@@ -115,45 +103,21 @@ impl Queues {
         }
     }
 
-    fn revived_below(&self, task: Serial, rules: Rules) -> Vec<Serial> {
-        if !rules.cancels_below_ended_tasks() {
-            return self.revived_below_failed(task);
-        }
-        let tree = self.with_descendants(
-            task,
-            if rules.follows_lone_retries() { usize::MAX } else { LOOKS_MAX },
-            |_| true,
-        );
+    fn revived_below(&self, task: Serial) -> Vec<Serial> {
+        let tree = self.with_descendants(task, |_| true);
         let ended = tree.into_iter().filter(|parent| !self.is_unfinished(*parent));
         ended.flat_map(|parent| self.tables.children.under(parent).map(|(_, child)| child)).collect()
     }
 
     /// A task and its descendants, parents first.
-    fn with_descendants(
-        &self,
-        task: Serial,
-        mut looks: usize,
-        enters: impl Fn(Serial) -> bool,
-    ) -> Vec<Serial> {
+    fn with_descendants(&self, task: Serial, enters: impl Fn(Serial) -> bool) -> Vec<Serial> {
         let (mut parents, mut found) = (vec![task], Vec::new());
         while let Some(parent) = parents.pop() {
             found.push(parent);
             // Unlike its steps, these outlast the restarts of a parent.
-            for (_, child) in self.tables.offspring.under(parent).rev().take(looks) {
-                looks -= 1;
+            for (_, child) in self.tables.offspring.under(parent).rev() {
                 parents.extend((self.tables.owners.has(child) && enters(child)).then_some(child));
             }
-        }
-        found
-    }
-
-    fn revived_below_failed(&self, task: Serial) -> Vec<Serial> {
-        let is_above = |it: &Serial| self.is_parent(*it) && self.has_failed(*it);
-        let (mut parents, mut found) = (Vec::from_iter(Some(task).filter(is_above)), Vec::new());
-        for _ in 0..FAILED_MAX {
-            let Some(parent) = parents.pop() else { break };
-            found.extend(self.tables.children.under(parent).map(|(_, child)| child));
-            parents.extend(self.tables.spawned.under(parent).map(|(_, child, _)| child).filter(is_above));
         }
         found
     }

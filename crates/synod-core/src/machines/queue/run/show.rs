@@ -261,7 +261,7 @@ impl Queues {
                 ),
                 false => format!("it is cancelled at {at}, unless it has ended"),
             });
-        } else if self.is_cancelling(task) && self.is_stranded(task, view.settings.rules()) {
+        } else if self.is_cancelling(task) && self.is_stranded(task) {
             say("it has died after its cancel, and has nothing to undo".into());
         } else if self.is_cancelling(task) {
             let when =
@@ -279,7 +279,7 @@ impl Queues {
         } else if self.owes_compensation(task) {
             say(format!("it has died while it handled a failure; {OWES_COMPENSATION}"));
         }
-        self.why_not_undone(task, view.settings.rules(), say);
+        self.why_not_undone(task, say);
         if self.shows_question(task) && self.tables.leases.has(task) {
             say("it has a question while its steps run; see `synod inbox`".into());
         }
@@ -300,11 +300,11 @@ impl Queues {
             self.opened(task).why_failed_after_cancel(task, say);
         }
         if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
-            self.why_withdrawn(task, view.settings.rules(), say);
-            self.why_revivals(task, view.settings.rules(), say);
+            self.why_withdrawn(task, say);
+            self.why_revivals(task, say);
             self.why_unapproved(task, say);
             if self.undoing_since(task).is_none() {
-                self.why_stopped(task, view.settings.rules(), say);
+                self.why_stopped(task, say);
             }
         }
         self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));

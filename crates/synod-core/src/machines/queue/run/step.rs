@@ -7,7 +7,6 @@ use crate::codec::Late;
 use crate::entry::Payload;
 use crate::machines::{Sums, Usage};
 use crate::refusal;
-use crate::rules::Rules;
 use synod_values::steps::FORGOTTEN;
 
 /// The name of the sleep, inside of a step, before its next try.
@@ -60,16 +59,15 @@ impl Queues {
         let (tries, restarts) = earlier.map_or((None, None), |it| (it.tries, it.restarts));
         // A cancel that ends the pause before the next try says nothing about the last one.
         let stays_in_doubt = earlier.is_some_and(|it| it.is_in_doubt) && self.cancel_step(task).is_some();
-        let repeated = failed.filter(|_| cx.settings.rules().asks_before_retries());
+
         let place = |number| Some(self.tables.steps.get(&(task, number))?.place().unwrap_or(number - 1));
-        let place = repeated.and_then(place).filter(|it| Some(*it) != step.seen);
+        let place = failed.and_then(place).filter(|it| Some(*it) != step.seen);
         failed.into_iter().for_each(|number| self.delete_step(task, number));
         let mut details =
             Details { usage, digest: step.digest.map(Into::into), form, tries, place, ..Details::default() };
-        details.is_keyed = step.keyed && !step.failed && cx.settings.rules().asks_before_retries();
+        details.is_keyed = step.keyed && !step.failed;
         // With it, a replay knows which records have followed the forgotten result.
-        details.restarts =
-            restarts.filter(|it| u64::from(*it) >= FORGOTTEN && cx.settings.rules().marks_repeated_results());
+        details.restarts = restarts.filter(|it| u64::from(*it) >= FORGOTTEN);
         if step.failed {
             details.tries = Some(tries.unwrap_or(0).saturating_add(1));
             (details.causes, details.is_last) = (step.causes.clone(), step.last);
@@ -138,7 +136,7 @@ impl Queues {
             by_operator: false,
             inside: &path,
         };
-        reopened.extend(self.reopen(task, cx.settings.rules(), how));
+        reopened.extend(self.reopen(task, how));
         Ok(reopened)
     }
 
@@ -165,9 +163,8 @@ impl Queues {
     }
 
     /// Whether a `step` command would record something, so that its usage counts.
-    pub(crate) fn is_new_step(&self, step: &Step<'_>, rules: Rules) -> bool {
-        let opened = rules.knows_sealed_steps().then(|| self.opened(step.task));
-        !opened.as_deref().unwrap_or(self).has_result(step.task, step.inside, step.name, step.occurrence)
+    pub(crate) fn is_new_step(&self, step: &Step<'_>) -> bool {
+        !self.opened(step.task).has_result(step.task, step.inside, step.name, step.occurrence)
     }
 
     pub(super) fn has_result(

@@ -31,18 +31,15 @@ impl Queues {
     /// At a cancel, also of a task that has ended already.
     pub(super) fn note_canceller(&mut self, task: Serial, by: Canceller<'_>, rules: Rules) {
         // The failed children of a done task can still be retried.
-        let is_open = self.state_of(task).is_some_and(|state| state != State::Done)
-            || rules.cancels_below_ended_tasks() && self.is_parent(task);
-        let needs_yes = || self.matter(task) == Some(Matter::Task) || self.is_or_was_held(task);
-        let remembers = rules.remembers_all_cancels() || self.has_labels(task) || needs_yes();
-        if rules.tells_cancels_apart() && is_open && remembers {
+        let is_open = self.state_of(task).is_some_and(|state| state != State::Done) || self.is_parent(task);
+        if is_open && rules.remembers_all_cancels() {
             self.with_extra(task, |extra| match by {
                 Canceller::Filter(filter) if extra.stopped_by.as_deref().is_none_or(|it| it == filter) => {
                     extra.stopped_by = Some(filter.into());
                 }
                 _ => {
                     let is_only = by == Canceller::Parent && (extra.is_dismissed || !extra.is_dropped);
-                    (extra.is_dropped, extra.is_dismissed) = (true, is_only && rules.remembers_all_cancels());
+                    (extra.is_dropped, extra.is_dismissed) = (true, is_only);
                 }
             });
         }
@@ -105,22 +102,21 @@ impl Queues {
     /// The stops that count for a dead or cancelled task: its own, and those of the children that its retry would continue.
     ///
     /// A cancelled one also shares those of all tasks that have led to it. A dead one shares none of a saga whose refund it may be.
-    fn stops_around(&self, task: Serial, rules: Rules) -> Vec<(Serial, Option<&str>)> {
+    fn stops_around(&self, task: Serial) -> Vec<(Serial, Option<&str>)> {
         let line: Vec<_> = match self.state_of(task) == Some(State::Dead) {
-            true => successors(Some(task), |child| self.sharing_parent(*child, rules)).collect(),
+            true => successors(Some(task), |child| self.sharing_parent(*child)).collect(),
             false => self.with_ancestors(task).take(GENERATIONS_MAX).collect(),
         };
         let above = line.into_iter().filter_map(|it| Some((it, self.stop_of(it)?)));
-        let below = self.continued_below(task, rules).into_iter();
+        let below = self.continued_below(task).into_iter();
         above.chain(below.filter_map(|it| Some((it, self.stop_of_child(it)?)))).collect()
     }
 
     /// The parent of a task, unless it is a saga that may have spawned it to compensate, or has yet to do so.
-    fn sharing_parent(&self, child: Serial, rules: Rules) -> Option<Serial> {
+    fn sharing_parent(&self, child: Serial) -> Option<Serial> {
         let &Owner { parent, step, .. } = self.tables.owners.get(child)?;
         let is_over = || {
-            rules.follows_withdrawals()
-                && !self.is_unfinished(parent)
+            !self.is_unfinished(parent)
                 && !self.has_given_up(parent)
                 && self.undoing_since(parent).is_none()
                 && self.opened(parent).recorded_cancel(parent).is_none_or(|cancel| step < cancel)
@@ -133,20 +129,19 @@ impl Queues {
     }
 
     /// Whether a retry by this filter skips the task. No stop holds back a compensation.
-    pub(in super::super) fn is_stopped_for(&self, task: Serial, filter: &str, rules: Rules) -> bool {
+    pub(in super::super) fn is_stopped_for(&self, task: Serial, filter: &str) -> bool {
         let is_foreign =
             |stop: Option<&str>| stop.is_none_or(|it| it != filter && !self.is_dead_refund(task));
-        rules.remembers_all_cancels()
-            && self.has_failed(task)
+        self.has_failed(task)
             && (self.is_unapproved(task)
-                || self.is_stranded(task, rules)
+                || self.is_stranded(task)
                 || self.undoing_since(task).is_none()
-                    && self.stops_around(task, rules).iter().any(|it| is_foreign(it.1)))
+                    && self.stops_around(task).iter().any(|it| is_foreign(it.1)))
     }
 
     /// The sentences about these stops.
-    pub(super) fn why_stopped(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
-        let (stops, is_refund) = (self.stops_around(task, rules), self.is_dead_refund(task));
+    pub(super) fn why_stopped(&self, task: Serial, say: &mut impl FnMut(String)) {
+        let (stops, is_refund) = (self.stops_around(task), self.is_dead_refund(task));
         match stops.iter().find(|it| it.1.is_none()).map(|it| it.0) {
             Some(it) if it == task => say(format!("it {DROPPED}, so a retry by a filter skips it")),
             Some(it) if it < task => {

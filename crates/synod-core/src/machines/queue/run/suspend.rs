@@ -93,7 +93,6 @@ impl Queues {
             reply.state = self.give_up(cx, suspend, &waits, out);
             // The next holder gets a whole grace period.
             if self.is_cancelling(task)
-                && cx.settings.rules().excuses_keys()
                 && waits
                     .iter()
                     .flat_map(Awaited::steps)
@@ -117,7 +116,7 @@ impl Queues {
         cancel: usize,
         out: &mut Out,
     ) -> Result<Vec<usize>, Refusal> {
-        let (task, is_ordered) = (suspend.task, cx.settings.rules().orders_compensations());
+        let task = suspend.task;
         let is_gather = |n: usize| matches!(waits[n], Awaited::Children(..));
         let rows =
             |n: usize| waits[n].steps().iter().filter_map(|number| self.tables.steps.get(&(task, *number)));
@@ -129,23 +128,20 @@ impl Queues {
                 .steps_after(task, 0)
                 .any(|(_, row)| row.state == StepState::Cancelled && row.order.is_none());
             let mut over = self.due_waits(suspend, waits, cx.now());
-            over.retain(|n| !is_ordered || if is_gather(*n) { has_results(*n) } else { !is_undone });
+            over.retain(|n| if is_gather(*n) { has_results(*n) } else { !is_undone });
             return Ok(over);
         }
-        if is_ordered {
-            let is_news =
-                |n: &usize| is_gather(*n) && has_results(*n) && rows(*n).any(|row| row.order.is_none());
-            let gathered: Vec<usize> = (0..waits.len()).filter(is_news).collect();
-            if !gathered.is_empty() {
-                return Ok(gathered);
-            }
-            let children = self.cancel_children(task, cx.now(), cx.settings, out);
-            if !children.is_empty() {
-                *waits = vec![Awaited::Children(children, true)];
-                self.drop_other_waits(cx, suspend, waits, out);
-                self.tables.deadlines.del(task);
-                return Ok(Vec::new());
-            }
+        let is_news = |n: &usize| is_gather(*n) && has_results(*n) && rows(*n).any(|row| row.order.is_none());
+        let gathered: Vec<usize> = (0..waits.len()).filter(is_news).collect();
+        if !gathered.is_empty() {
+            return Ok(gathered);
+        }
+        let children = self.cancel_children(task, cx.now(), cx.settings, out);
+        if !children.is_empty() {
+            *waits = vec![Awaited::Children(children, true)];
+            self.drop_other_waits(cx, suspend, waits, out);
+            self.tables.deadlines.del(task);
+            return Ok(Vec::new());
         }
         waits[cancel] = Awaited::One(self.record_cancel(cx, task, out)?);
         Ok(vec![cancel])
@@ -160,8 +156,8 @@ impl Queues {
         out: &mut Out,
     ) -> State {
         let (task, until) = (suspend.task, self.first_deadline(suspend.task, waits));
-        self.begin_waits(task, waits, until, cx.settings.rules());
-        self.note_underway(task, cx.settings.rules(), false);
+        self.begin_waits(task, waits, until);
+        self.note_underway(task, false);
         self.note_beginner(task, cx.settings);
         self.note_progress(task, cx.caller.agent, true);
         let state = match self.next_question(suspend, waits) {

@@ -6,7 +6,6 @@
 use super::super::*;
 use crate::machines::check_name;
 use crate::refusal;
-use crate::rules::Rules;
 use synod_values::steps;
 use synod_values::steps::series;
 
@@ -89,13 +88,13 @@ impl Queues {
     /// The holds whose blocks contain the step with this number.
     ///
     /// A record does not say what it has released, so this goes by the names that the SDKs and the shell choose.
-    fn holds_around(&self, task: Serial, first: u32, rules: Rules) -> Vec<(u32, &StepRow)> {
+    fn holds_around(&self, task: Serial, first: u32) -> Vec<(u32, &StepRow)> {
         let mut held = Vec::new();
         for (number, row) in
             self.steps_after(task, 0).filter(|(number, row)| *number < first || is_release_before(row, first))
         {
             match row.details.as_ref().and_then(|details| details.fence) {
-                Some(fence) if !is_of_conversation(&row.name, rules) => {
+                Some(fence) if !is_of_conversation(&row.name) => {
                     held.push((steps::release(fence.0), (number, row)))
                 }
                 _ => held.retain(|(release, _)| !row.name.starts_with(release.as_str())),
@@ -115,10 +114,9 @@ impl Queues {
         &self,
         task: Serial,
         failures: &[(u32, &StepRow)],
-        rules: Rules,
     ) -> Result<(), Refusal> {
         for &(number, failed) in failures.iter().take(FAILURES_MAX) {
-            for hold in self.holds_around(task, number, rules) {
+            for hold in self.holds_around(task, number) {
                 let Some(end) = self.release_of(task, hold) else { continue };
                 let mut own = self.steps_after(task, hold.0).take_while(|it| it.0 < end).map(|it| it.1);
                 if own.any(|row| row.state == StepState::Done && series(&row.name) == series(&failed.name)) {
@@ -135,8 +133,8 @@ impl Queues {
     }
 
     /// Lets a task that goes on at the step with this number wait again for the keys that it had there.
-    pub(super) fn lose_keys_before(&mut self, task: Serial, first: u32, rules: Rules) {
-        let holds = self.holds_around(task, first, rules);
+    pub(super) fn lose_keys_before(&mut self, task: Serial, first: u32) {
+        let holds = self.holds_around(task, first);
         let holds: Vec<_> = holds.into_iter().map(|hold| (hold.0, self.release_of(task, hold))).collect();
         for (number, release) in holds {
             release.into_iter().for_each(|release| self.delete_step(task, release));
@@ -145,14 +143,8 @@ impl Queues {
     }
 
     /// Refuses to repeat an ended task from a step that its replay would reach with the record of a hold, but without the key.
-    pub(super) fn check_keys(
-        &self,
-        task: Serial,
-        first: u32,
-        name: &str,
-        rules: Rules,
-    ) -> Result<(), Refusal> {
-        let Some(&(_, hold)) = self.holds_around(task, first, rules).first() else { return Ok(()) };
+    pub(super) fn check_keys(&self, task: Serial, first: u32, name: &str) -> Result<(), Refusal> {
+        let Some(&(_, hold)) = self.holds_around(task, first).first() else { return Ok(()) };
         Err(refusal::conflict(format!(
             "`{name}` would run without the key `{}`; {}, or add `--force`",
             hold.name,
@@ -161,7 +153,7 @@ impl Queues {
     }
 
     /// Refuses to continue a task with results that it has got under a key which it has lost since.
-    pub(in super::super) fn check_lost_keys(&self, task: Serial, rules: Rules) -> Result<(), Refusal> {
+    pub(in super::super) fn check_lost_keys(&self, task: Serial) -> Result<(), Refusal> {
         let opened = self.opened(task);
         let is_result = |row: &StepRow| {
             row.kind == StepKind::Child
@@ -172,17 +164,17 @@ impl Queues {
             .steps_after(task, 0)
             .find(|(_, row)| row.kind == StepKind::Cancel && self.is_cancelling(task));
         let lost = opened.steps_after(task, cancel.map_or(0, |it| it.0)).find(|(number, hold)| {
-            let is_near = |row: &StepRow| scope(hold, rules).is_none_or(|path| row.is_inside(path));
+            let is_near = |row: &StepRow| scope(hold).is_none_or(|path| row.is_inside(path));
             is_lost(hold) && opened.steps_after(task, *number).any(|(_, row)| is_result(row) && is_near(row))
         });
         let Some((_, hold)) = lost else {
             let first = opened.steps_after(task, 0).find(|(_, row)| is_result(row) && row.inside.is_none());
-            return first.map_or(Ok(()), |(_, row)| self.check_pushed_key(task, &row.name, rules));
+            return first.map_or(Ok(()), |(_, row)| self.check_pushed_key(task, &row.name));
         };
         Err(refusal::conflict(format!(
             "task {task} has lost the key `{}`, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} {}`; otherwise {}",
             hold.name,
-            self.past_lost_keys(task, rules),
+            self.past_lost_keys(task),
             advice(task, hold)
         )))
     }
@@ -190,7 +182,7 @@ impl Queues {
     /// The same for the key of its push, if another task has got that since or will get it first.
     ///
     /// A compensation goes on, and so does the turn of a conversation, which overwrites nothing.
-    fn check_pushed_key(&self, task: Serial, first: &str, rules: Rules) -> Result<(), Refusal> {
+    fn check_pushed_key(&self, task: Serial, first: &str) -> Result<(), Refusal> {
         let Some(key) = self.tables.extras.get(task).and_then(|extra| extra.exclusive.as_deref()) else {
             return Ok(());
         };
@@ -202,9 +194,9 @@ impl Queues {
         let line = self.tables.turns.range((key.into(), Fence(0))..=(key.into(), Fence(u64::MAX)));
         let retried = self.turns_with(key, Serial(0)..=task).filter(|other| since(*other) > since(task));
         match later.chain(line.map(|(_, member)| member.0)).chain(retried).find(|other| *other != task) {
-            Some(next) if rules.guards_all_keys() && !goes_on => Err(refusal::conflict(format!(
+            Some(next) if !goes_on => Err(refusal::conflict(format!(
                 "task {task} has lost the key `{key}` to task {next}, so what it has read may be outdated; if it is not, go on with `synod queue retry {task} {}`; otherwise undo the effects of its steps, and repeat them with `synod queue retry {task} --from '{}'`",
-                self.past_lost_keys(task, rules),
+                self.past_lost_keys(task),
                 first.replace('\'', r"'\''")
             ))),
             _ => Ok(()),
@@ -212,36 +204,29 @@ impl Queues {
     }
 
     /// Whether `force` alone says nothing about lost keys, because the task needs it for a failure that stays.
-    pub(in super::super) fn needs_keep(&self, task: Serial, rules: Rules) -> bool {
-        self.has_given_up(task) && rules.asks_before_retries()
+    pub(in super::super) fn needs_keep(&self, task: Serial) -> bool {
+        self.has_given_up(task)
     }
 
-    fn past_lost_keys(&self, task: Serial, rules: Rules) -> &'static str {
-        if self.needs_keep(task, rules) { "--force --keep" } else { "--force" }
+    fn past_lost_keys(&self, task: Serial) -> &'static str {
+        if self.needs_keep(task) { "--force --keep" } else { "--force" }
     }
 
     /// Lets a hold that has taken its key again wait once more. Without its record, a replay would stop at the first hold.
-    pub(super) fn reopen_renewal(&mut self, task: Serial, retry: &Retry<'_>, name: &str, rules: Rules) {
+    pub(super) fn reopen_renewal(&mut self, task: Serial, retry: &Retry<'_>, name: &str) {
         let hold = self.find_step(task, StepKind::Hold, retry.inside, name, retry.occurrence);
-        let number = hold.filter(|(_, row)| scope(row, rules) != retry.inside).map(|it| it.0);
+        let number = hold.filter(|(_, row)| scope(row) != retry.inside).map(|it| it.0);
         number.and_then(|number| self.tables.steps.edit(&(task, number))).into_iter().for_each(lose);
     }
 
     /// Frees the keys of a task that has ended. If it is retried, it has to wait for them again.
-    pub(in super::super) fn lose_turns(
-        &mut self,
-        task: Serial,
-        state: State,
-        now: Millis,
-        rules: Rules,
-        out: &mut Out,
-    ) {
+    pub(in super::super) fn lose_turns(&mut self, task: Serial, state: State, now: Millis, out: &mut Out) {
         let held = self.tables.turns_of.range((task, 1)..=(task, u32::MAX)).filter(|_| state != State::Done);
         for member in held.map(|(member, _)| *member).collect::<Vec<_>>() {
             let Some(row) = self.tables.steps.edit(&member).filter(|row| !row.is_open()) else { continue };
             lose(row);
             let key = row.name.clone();
-            let advice = if rules.repeats_whole_blocks() && !is_of_conversation(&key, rules) {
+            let advice = if !is_of_conversation(&key) {
                 "a retry checks that".to_owned()
             } else {
                 row.details = None;
@@ -256,8 +241,8 @@ impl Queues {
 }
 
 /// Whether an SDK has named the key for a conversation. A turn may go on after it has lost that, because it overwrites nothing.
-fn is_of_conversation(key: &str, rules: Rules) -> bool {
-    key.rsplit_once("/turn/").is_some_and(|(_, own)| !rules.guards_all_keys() || names_conversation(own))
+fn is_of_conversation(key: &str) -> bool {
+    key.rsplit_once("/turn/").is_some_and(|(_, own)| names_conversation(own))
 }
 
 fn names_conversation(name: &str) -> bool {
@@ -271,8 +256,8 @@ pub(super) fn is_about_conversation(warning: &str) -> bool {
 }
 
 /// The path of the step that contains the block of a hold.
-fn scope(hold: &StepRow, rules: Rules) -> Option<&str> {
-    if rules.guards_all_keys() { steps::scope(hold.inside.as_deref()) } else { hold.inside.as_deref() }
+fn scope(hold: &StepRow) -> Option<&str> {
+    steps::scope(hold.inside.as_deref())
 }
 
 fn lose(hold: &mut StepRow) {

@@ -30,12 +30,7 @@ pub(super) fn still_cancelling(child: Serial, task: Serial) -> Refusal {
 }
 
 impl Queues {
-    pub(in super::super) fn check_retry(
-        &self,
-        task: Serial,
-        retry: &Retry<'_>,
-        rules: Rules,
-    ) -> Result<(), Refusal> {
+    pub(in super::super) fn check_retry(&self, task: Serial, retry: &Retry<'_>) -> Result<(), Refusal> {
         let is_meant = retry.force && retry.tasks.len() == 1;
         if self.is_replaced(task) && !is_meant && (retry.from.is_some() || self.undoing_since(task).is_none())
         {
@@ -46,21 +41,18 @@ impl Queues {
         let Course { has_given_up, is_strict, .. } = self.course(task);
         // A strict task keeps its failure, so a plain retry is safe, and lets corrected code handle it.
         match (has_given_up && retry.from.is_none(), is_strict, retry.force) {
-            (true, true, true) if !rules.forces_strict_tasks() => Err(conflict(format!(
-                "task {task} is strict, and keeps the failures that steps have followed; retry it without `--force`, or with `--from STEP`; {NEW_KEYS}"
-            ))),
             (true, false, false) => Err(conflict(format!(
                 "task {task} may have compensated for its failure; retry it with `--from STEP`, from the earliest step whose effect it has undone, or with `--force` if it has undone nothing; {NEW_KEYS}"
             ))),
             (_, _, false) if retry.from.is_some() || self.undoing_since(task).is_none() => {
-                self.check_relatives(task, retry.from.is_some(), rules)
+                self.check_relatives(task, retry.from.is_some())
             }
             _ => Ok(()),
         }
     }
 
-    fn check_relatives(&self, task: Serial, forgets: bool, rules: Rules) -> Result<(), Refusal> {
-        if let Some(parent) = self.left_behind_by(task, rules) {
+    fn check_relatives(&self, task: Serial, forgets: bool) -> Result<(), Refusal> {
+        if let Some(parent) = self.left_behind_by(task) {
             return Err(conflict(format!(
                 "task {parent} has gone on after the failure of its child, task {task}, and would not get a new result; retry the parent, or add `--force`"
             )));
@@ -70,7 +62,7 @@ impl Queues {
             Some(child) if self.is_unfinished(child) => Err(still_cancelling(child, task)),
             Some(child) => Err(conflict(format!(
                 "task {child}, below task {task}, {}, or add `--force` to go on",
-                self.loose_end(child, rules)
+                self.loose_end(child)
             ))),
             None => Ok(()),
         }
@@ -99,22 +91,19 @@ impl Queues {
     }
 
     /// The parent that has acted on the failure of a task, if it can compensate and the task has nothing left to undo.
-    pub(super) fn left_behind_by(&self, task: Serial, rules: Rules) -> Option<Serial> {
+    pub(super) fn left_behind_by(&self, task: Serial) -> Option<Serial> {
         let parent = self.tables.owners.get(task).filter(|_| self.undoing_since(task).is_none())?.parent;
-        let is_saga = self.has_grace(parent) && (rules.guards_all_children() || self.has_grace(task));
-        let has_given_up = rules.asks_before_retries() && self.course(parent).has_given_up;
-        (is_saga || has_given_up).then(|| self.passed_by(task))?
+        (self.has_grace(parent) || self.course(parent).has_given_up).then(|| self.passed_by(task))?
     }
 
     /// Whether a dead child has no compensation to continue, and its parent has compensated for a cancel without it.
-    pub(super) fn is_stranded(&self, task: Serial, rules: Rules) -> bool {
+    pub(super) fn is_stranded(&self, task: Serial) -> bool {
         let is_passed = |(parent, step): (Serial, u32)| {
             let opened = self.opened(parent);
             opened.recorded_cancel(parent).is_some_and(|cancel| step < cancel)
                 && opened.follows_cancel(parent)
         };
-        rules.remembers_all_cancels()
-            && self.state_of(task) == Some(State::Dead)
+        self.state_of(task) == Some(State::Dead)
             && self.spawn_of(task).is_some_and(is_passed)
             && (self.undoing_since(task).is_none()
                 || self.is_cancelling(task)
@@ -187,9 +176,9 @@ impl Queues {
     }
 
     /// What is wrong with such a task, and what to do.
-    fn loose_end(&self, task: Serial, rules: Rules) -> String {
+    fn loose_end(&self, task: Serial) -> String {
         match self.state_of(task) {
-            _ if self.is_stranded(task, rules) => format!("is dead; {STRANDED}"),
+            _ if self.is_stranded(task) => format!("is dead; {STRANDED}"),
             Some(State::Done) => {
                 "is done, but its parent has not got its result; check whether you must undo its work".into()
             }
@@ -207,7 +196,7 @@ impl Queues {
         if !rules.orders_compensations() {
             return plain("");
         }
-        if self.is_stranded(task, rules) {
+        if self.is_stranded(task) {
             return format!("its parent {GIVEN_UP}; {STRANDED}");
         }
         let is_cancelling = self.is_cancelling(task);
@@ -226,7 +215,7 @@ impl Queues {
                 plain(" --keep")
             );
         }
-        if let Some(parent) = self.left_behind_by(task, rules) {
+        if let Some(parent) = self.left_behind_by(task) {
             let own = if self.has_given_up(task) {
                 "; it keeps its own failure until you retry it with `--force`"
             } else {
@@ -235,8 +224,8 @@ impl Queues {
             let what = if self.has_grace(parent) { LEFT_BEHIND } else { "has gone on without it" };
             return format!("its parent {what}; see `synod why {parent}`{own}");
         }
-        if self.has_given_up(task) && rules.forces_strict_tasks() {
-            if let Err(no) = self.check_lost_keys(task, rules) {
+        if self.has_given_up(task) {
+            if let Err(no) = self.check_lost_keys(task) {
                 return format!("{}; go on only if it has also undone nothing", no.text);
             }
             return format!(
@@ -244,13 +233,12 @@ impl Queues {
                 plain(" --force")
             );
         }
-        match self.has_given_up(task) || !is_cancelling && self.opened(task).follows_cancel(task) {
+        match !is_cancelling && self.opened(task).follows_cancel(task) {
             true => format!(
-                "{}, from the earliest step whose effect it has undone; {NEW_KEYS}{}",
-                plain(" --from STEP"),
-                if rules.asks_before_retries() { UNDONE_NOTHING } else { "" }
+                "{}, from the earliest step whose effect it has undone; {NEW_KEYS}{UNDONE_NOTHING}",
+                plain(" --from STEP")
             ),
-            false => match (self.check_lost_keys(task, rules), self.handled_failure(task, rules)) {
+            false => match (self.check_lost_keys(task), self.handled_failure(task)) {
                 (Err(no), _) => no.text.to_string(),
                 (Ok(()), Some(name)) => format!(
                     "{}; that keeps the failures which it has handled, such as that of `{name:.60}`; to repeat them with their keys, add `--force`, and `--again STEP` for each",
@@ -270,11 +258,8 @@ impl Queues {
     }
 
     /// The first failed step of a strict task that has died of an error of its own.
-    fn handled_failure(&self, task: Serial, rules: Rules) -> Option<Box<str>> {
-        self.tables
-            .courses
-            .get(task)
-            .filter(|it| it.is_strict && it.is_stuck && rules.asks_before_retries())?;
+    fn handled_failure(&self, task: Serial) -> Option<Box<str>> {
+        self.tables.courses.get(task).filter(|it| it.is_strict && it.is_stuck)?;
         let opened = self.opened(task);
         let replaced = opened.replaced_failures(task);
         let mut rows = opened.steps_after(task, 0).filter(|it| !replaced.contains(&it.0)).map(|it| it.1);
@@ -284,10 +269,10 @@ impl Queues {
     }
 
     /// Sentences about what an ended task has left open below it.
-    pub(super) fn why_not_undone(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
+    pub(super) fn why_not_undone(&self, task: Serial, say: &mut impl FnMut(String)) {
         let all = if self.is_unfinished(task) { Vec::new() } else { self.loose_ends(task) };
         for &child in all.iter().take(NAMED_MAX) {
-            say(format!("task {child}, below it, {}", self.loose_end(child, rules)));
+            say(format!("task {child}, below it, {}", self.loose_end(child)));
         }
         if all.len() > NAMED_MAX {
             say(format!("there are {} such tasks below it", all.len()));

@@ -3,7 +3,6 @@
 use super::super::*;
 use super::rows::Group;
 use super::suspend::Awaited;
-use crate::rules::Rules;
 
 impl Queues {
     /// Ends an open wait if its signal came in time, its key is free, or its deadline has passed.
@@ -37,17 +36,11 @@ impl Queues {
     }
 
     /// Stores what a task waits for.
-    pub(super) fn begin_waits(
-        &mut self,
-        task: Serial,
-        waits: &[Awaited],
-        until: Option<Millis>,
-        rules: Rules,
-    ) {
+    pub(super) fn begin_waits(&mut self, task: Serial, waits: &[Awaited], until: Option<Millis>) {
         let mut awaits = Awaits { until, ..Awaits::default() };
         for wait in waits {
             match wait {
-                Awaited::Cancel => awaits.takes_cancel = rules.orders_compensations(),
+                Awaited::Cancel => awaits.takes_cancel = true,
                 Awaited::One(number) => awaits.steps.push(*number),
                 Awaited::Children(numbers, all) => {
                     let (group, mut left) = (awaits.groups.len() as u32, 0);

@@ -39,6 +39,9 @@ impl Queues {
         families: &BTreeSet<Serial>,
     ) {
         let (rules, filter) = (cx.settings.rules(), cancel.selected_by);
+        if !rules.remembers_all_cancels() {
+            return;
+        }
         let is_own = self.is_own_child(cx, task);
         let by = if is_own { Canceller::Parent } else { Canceller::Other };
         self.note_canceller(task, filter.map_or(by, Canceller::Filter), rules);
@@ -46,19 +49,11 @@ impl Queues {
             self.note_agent(cx, task);
         }
         // This only cuts a compensation short, and the retry of the parent asks about that.
-        let hurries = rules.follows_withdrawals()
-            && cancel.force
-            && self.is_unfinished(task)
-            && self.cancel_step(task).is_some();
+        let hurries = cancel.force && self.is_unfinished(task) && self.cancel_step(task).is_some();
         if is_own || hurries || self.state_of(task) == Some(State::Done) {
             return;
         }
-        if !rules.remembers_all_cancels() {
-            let is_open = self.tables.owners.has(task) && self.state_of(task) != Some(State::Cancelled);
-            if is_open && rules.asks_before_retries() {
-                self.note_withdrawn(task);
-            }
-        } else if let Some((parent, _)) = self.spawn_of(task)
+        if let Some((parent, _)) = self.spawn_of(task)
             && filter.is_none_or(|filter| !self.has_met(parent, filter))
             && !families.contains(&parent)
         {
@@ -70,8 +65,8 @@ impl Queues {
     }
 
     /// The parents that a cancel names together with all their open children. Release 0.3 stops a queue in that way.
-    pub(in super::super) fn families(&self, tasks: &[Serial], rules: Rules) -> BTreeSet<Serial> {
-        if !rules.follows_withdrawals() || tasks.len() == 1 {
+    pub(in super::super) fn families(&self, tasks: &[Serial]) -> BTreeSet<Serial> {
+        if tasks.len() == 1 {
             return BTreeSet::new();
         }
         let named: BTreeSet<_> = tasks.iter().copied().collect();
@@ -93,9 +88,7 @@ impl Queues {
         let Some((parent, step)) = self.spawn_of(task) else { return };
         self.unseal(parent);
         let Some(row) = self.tables.steps.get(&(parent, step)) else {
-            if rules.adopts_forgotten_children() {
-                self.rejoin_parent(task, rules);
-            }
+            self.rejoin_parent(task, rules);
             return;
         };
         let stays = self.is_cancelling(task) && row.details.as_ref().is_some_and(|it| it.is_withdrawn);
@@ -110,14 +103,13 @@ impl Queues {
     /// Before a purge or a person's no cancels this task.
     pub(in super::super) fn note_unwanted(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) {
         let rules = cx.settings.rules();
+        if !rules.remembers_all_cancels() {
+            return;
+        }
         self.note_canceller(task, Canceller::Other, rules);
         self.note_agent(cx, task);
-        if rules.follows_lone_retries() {
-            self.cancel_revived_unasked(task, cx.now(), cx.settings, out);
-        }
-        if rules.remembers_all_cancels() {
-            self.note_withdrawn(task);
-        }
+        self.cancel_revived_unasked(task, cx.now(), cx.settings, out);
+        self.note_withdrawn(task);
     }
 
     fn note_withdrawn(&mut self, task: Serial) {
@@ -173,11 +165,11 @@ impl Queues {
     }
 
     /// The withdrawals behind these failures of a task, whose steps are in `opened`.
-    fn withdrawals(&self, task: Serial, opened: &Queues, failures: &[Failure], rules: Rules) -> Withdrawals {
+    fn withdrawals(&self, task: Serial, opened: &Queues, failures: &[Failure]) -> Withdrawals {
         let behind = |failure: &Failure| {
             let details = opened.tables.steps.get(&(task, failure.number))?.details.as_ref()?;
             let child = details.child?;
-            let found = if details.is_withdrawn { child } else { self.fatal_withdrawal(child, rules)? };
+            let found = if details.is_withdrawn { child } else { self.fatal_withdrawal(child)? };
             Some((failure.number, found))
         };
         let mut found =
@@ -188,7 +180,7 @@ impl Queues {
         let course = self.course(task);
         let escaped = with_causes(failures, course.escaped.iter().copied());
         let mut others = failures.iter().filter(|it| !found.tasks.contains_key(&it.number));
-        found.are_spared = if rules.follows_withdrawals() && self.state_of(task) == Some(State::Cancelled) {
+        found.are_spared = if self.state_of(task) == Some(State::Cancelled) {
             let script = self.plain_canceller(task);
             let is_named = |it: &Failure| {
                 let row = opened.tables.steps.get(&(task, it.number));
@@ -212,11 +204,7 @@ impl Queues {
     }
 
     fn note_agent(&mut self, cx: &Context<'_>, task: Serial) {
-        let extra = self
-            .tables
-            .extras
-            .get(task)
-            .filter(|it| it.is_dropped && cx.settings.rules().resumes_plain_families());
+        let extra = self.tables.extras.get(task).filter(|it| it.is_dropped);
         if extra.is_some_and(|it| it.cancellers.len() < 2 && !it.cancellers.contains(&cx.caller.agent)) {
             self.with_extra(task, |extra| extra.cancellers.push(cx.caller.agent));
         }
@@ -231,41 +219,39 @@ impl Queues {
     }
 
     /// The withdrawn descendant that the retry of a dead task would continue, because it has died of nothing else.
-    fn fatal_withdrawal(&self, task: Serial, rules: Rules) -> Option<Serial> {
+    fn fatal_withdrawal(&self, task: Serial) -> Option<Serial> {
         let is_dead = self.state_of(task) == Some(State::Dead);
-        if !(rules.follows_withdrawals() && is_dead && self.is_parent(task))
-            || self.undoing_since(task).is_some()
-        {
+        if !(is_dead && self.is_parent(task)) || self.undoing_since(task).is_some() {
             return None;
         }
-        let (numbers, withdrawn) = self.continued_steps(task, &self.opened(task), rules);
+        let (numbers, withdrawn) = self.continued_steps(task, &self.opened(task));
         numbers.iter().find_map(|number| withdrawn.tasks.get(number).copied())
     }
 
     /// Leaves them out of the failures to reopen, if the task has ended for another reason.
-    pub(super) fn spare_withdrawn(&self, task: Serial, failures: &mut Vec<Failure>, rules: Rules) {
-        self.withdrawals(task, self, failures, rules).spare(failures);
+    pub(super) fn spare_withdrawn(&self, task: Serial, failures: &mut Vec<Failure>) {
+        self.withdrawals(task, self, failures).spare(failures);
     }
 
     /// The numbers of the failures that a plain retry of an ended task would reopen.
-    fn continued_steps(&self, task: Serial, opened: &Queues, rules: Rules) -> (Vec<u32>, Withdrawals) {
+    fn continued_steps(&self, task: Serial, opened: &Queues) -> (Vec<u32>, Withdrawals) {
         let course = self.course(task);
-        let mut failures = opened.failures(task, "", course.is_strict, rules);
+        let mut failures = opened.failures(task, "", course.is_strict);
         let escaped = with_causes(&failures, course.escaped.iter().copied());
-        let withdrawn = self.withdrawals(task, opened, &failures, rules);
+        let withdrawn = self.withdrawals(task, opened, &failures);
         withdrawn.spare(&mut failures);
         failures.retain(|it| !it.is_followed || it.is_in(&escaped));
         (failures.iter().map(|it| it.number).collect(), withdrawn)
     }
 
     /// The descendants that a plain retry of an ended task would continue.
-    pub(super) fn continued_below(&self, task: Serial, rules: Rules) -> Vec<Serial> {
+    pub(super) fn continued_below(&self, task: Serial) -> Vec<Serial> {
         let is_parent = |task: &Serial| self.is_parent(*task);
         let (mut left, mut found) = (Vec::from_iter(Some(task).filter(is_parent)), Vec::new());
         for _ in 0..LOOKS_MAX {
             let Some(task) = left.pop() else { break };
             let opened = self.opened(task);
-            let children = opened.revived_children(task, &self.continued_steps(task, &opened, rules).0);
+            let children = opened.revived_children(task, &self.continued_steps(task, &opened).0);
             left.extend(children.iter().copied().filter(is_parent));
             found.extend(children);
         }
@@ -273,10 +259,10 @@ impl Queues {
     }
 
     /// The sentence for an ended task whose retry would not spare them.
-    pub(super) fn why_withdrawn(&self, task: Serial, rules: Rules, say: &mut impl FnMut(String)) {
+    pub(super) fn why_withdrawn(&self, task: Serial, say: &mut impl FnMut(String)) {
         let opened = self.opened(task);
-        let failures = opened.failures(task, "", self.course(task).is_strict, rules);
-        let Withdrawals { tasks, are_spared } = self.withdrawals(task, &opened, &failures, rules);
+        let failures = opened.failures(task, "", self.course(task).is_strict);
+        let Withdrawals { tasks, are_spared } = self.withdrawals(task, &opened, &failures);
         if let Some(first) = tasks.values().next().filter(|_| !are_spared) {
             say(format!(
                 "a retry can continue its children that were cancelled by themselves (tasks: {}, the first is {first}); if their work must not happen, retry only its other children",

@@ -15,7 +15,7 @@ use crate::cli::show;
 use clap::ArgMatches;
 use serde_json::{Value, json};
 use synod_core::name;
-use synod_core::rules::{NEWEST, Rules};
+use synod_core::rules::Rules;
 use synod_node::stamp;
 
 /// The name of the source in keys.
@@ -156,7 +156,7 @@ fn read(message: &Value, to: Option<&str>) -> Result<Vec<Letter>, String> {
         return Err(format!("message {id} has no recipient; name the owner of this inbox with --to"));
     }
     for name in recipients.iter().chain([&from]) {
-        let checked = name::check_new(Rules(NEWEST), "agent", name);
+        let checked = name::check_new(Rules::NEWEST, "agent", name);
         checked.map_err(|refusal| format!("message {id}: {}", refusal.text))?;
     }
     let thread = match &message["thread_id"] {

@@ -14,6 +14,7 @@ use synod_client::verbs::Stamped;
 use synod_core::fold::FOLD_VERSION;
 use synod_core::machines::space::{Command, Members};
 use synod_core::rules::Rules;
+
 use synod_council::client::Client;
 use synod_council::health::Row;
 use synod_council::motion::Motion;
@@ -83,6 +84,11 @@ fn members(seen: &Seen, verb: &str, matches: &ArgMatches) -> Result<Vec<Member>,
     Ok(members)
 }
 
+/// The rules of the council; the newest ones if it is ahead of this build.
+fn rules(seen: &Seen) -> Rules {
+    Rules::of(seen.health.version().into()).unwrap_or(Rules::NEWEST)
+}
+
 /// Refuses a motion after which the council could not decide.
 async fn check(client: &Client, seen: &Seen, motion: &Motion) -> Result<(), String> {
     let version = seen.health.version();
@@ -93,7 +99,7 @@ async fn check(client: &Client, seen: &Seen, motion: &Motion) -> Result<(), Stri
             (seen.health.rows.iter().map(with).collect(), "start them with the new release first")
         }
         Some(Command::Members(list)) if !list.members.is_empty() => {
-            let waits = Rules(version).protects_owners();
+            let waits = rules(seen).protects_owners();
             if waits {
                 check_leaving(seen, &list.members)?;
             }
@@ -160,8 +166,8 @@ pub(super) async fn sign(place: &Place, client: &Client, matches: &ArgMatches) -
     let mut reply = submit(client, motion.0.request.clone()).await?;
     let mut text = format!("carried out at index {}", typed::<Stamped>(reply.clone())?.index);
     if let Some(Command::Members(list)) = motion.of_space() {
-        let needs_node = Rules(seen.health.version()).protects_owners()
-            && list.members.iter().any(|it| !roll.members.contains(it));
+        let needs_node =
+            rules(seen).protects_owners() && list.members.iter().any(|it| !roll.members.contains(it));
         let waits = needs_node || client.follow(list.number).await.is_err();
         reply["changing"] = waits.into();
         if waits {
@@ -206,7 +212,7 @@ fn describe(seen: &Seen, motion: &Motion) -> String {
     let line = |what: &str, member| format!("\n  {what:6} {}", Card::of(member).to_string().escape_debug());
     let removed = old.iter().filter(|it| !new.contains(it)).map(|it| line("remove", it));
     let added = new.iter().filter(|it| !old.contains(it)).map(|it| line("add", it));
-    let fate = |new: &Member| match keep_agents || !Rules(seen.health.version()).protects_owners() {
+    let fate = |new: &Member| match keep_agents || !rules(seen).protects_owners() {
         true if seen.roll.members.contains(new) => {
             "do not come back if the change has ended them; use `synod council admit --replace`, and set the schedules again"
         }
