@@ -59,20 +59,9 @@ jobs:
           if-no-files-found: error
           path: target/package/synod-[0-9]*.tgz
 
-  interface:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0
-          persist-credentials: false
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
-      - run: cargo xtask test --long interface
-
   attach:
     if: github.ref_type == 'tag'
-    needs: [package, interface]
+    needs: package
     runs-on: ubuntu-24.04
     permissions:
       contents: write

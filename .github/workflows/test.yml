@@ -27,8 +27,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # The examples of earlier releases come from the history.
-          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:

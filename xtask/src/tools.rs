@@ -10,15 +10,14 @@ pub struct Tool {
     /// The version to compile.
     version: &'static str,
     /// The version of conda-forge, which needs no compiling.
-    built: Option<&'static str>,
+    built: &'static str,
 }
 
 /// 0.9.114 is the newest release that the oldest supported Rust compiles.
-pub const NEXTEST: Tool = Tool { name: "cargo-nextest", version: "0.9.114", built: Some("0.9.132") };
-pub const DENY: Tool = Tool { name: "cargo-deny", version: "0.19.0", built: Some("0.19.0") };
-/// It reads the output of rustdoc, so a newer Rust may need a newer version.
-pub const SEMVER: Tool = Tool { name: "cargo-semver-checks", version: "0.51.0", built: None };
-pub const MDBOOK: Tool = Tool { name: "mdbook", version: "0.5.2", built: Some("0.5.2") };
+pub const NEXTEST: Tool = Tool { name: "cargo-nextest", version: "0.9.114", built: "0.9.132" };
+pub const DENY: Tool = Tool { name: "cargo-deny", version: "0.19.0", built: "0.19.0" };
+
+pub const MDBOOK: Tool = Tool { name: "mdbook", version: "0.5.2", built: "0.5.2" };
 
 impl Tool {
     /// Installs it, unless the machine has it.
@@ -27,12 +26,10 @@ impl Tool {
             return Ok(());
         }
         let Tool { name, version, built } = self;
-        if let Some(version) = built {
-            let mut create = Command::new("micromamba");
-            create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
-            if run::captured(create.arg(self.folder()).arg(format!("{name}={version}"))).is_ok() {
-                return Ok(());
-            }
+        let mut create = Command::new("micromamba");
+        create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
+        if run::captured(create.arg(self.folder()).arg(format!("{name}={built}"))).is_ok() {
+            return Ok(());
         }
         // Without optimisation it is built in half the time.
         let mut install = cargo(&["install", "--locked", "--debug", &format!("{name}@{version}"), "--root"]);

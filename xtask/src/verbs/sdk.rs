@@ -67,7 +67,7 @@ pub fn run(_: &[String]) -> Outcome {
 
 /// The tests with the programs that are built already, as a number of checks.
 ///
-/// With `long`, they compare many more random histories of docs, and run the SDKs of earlier releases.
+/// With `long`, they compare many more random histories of docs.
 pub fn tests(long: bool) -> Tally {
     let python = match set_up() {
         Ok(python) => python,

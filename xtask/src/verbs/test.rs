@@ -13,7 +13,7 @@ pub mod clients;
 mod deployment;
 mod job;
 mod long;
-mod releases;
+
 mod runner;
 
 pub use areas::Step;

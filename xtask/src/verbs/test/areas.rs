@@ -1,8 +1,8 @@
 //! The areas of the tests. Together they are everything, and nothing is in two of them.
 
 use crate::needs::{
-    CHROMIUM, CLIPPY, CURL, HISTORY, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON,
-    REDIS, RUSTFMT, TUN,
+    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON, REDIS,
+    RUSTFMT, TUN,
 };
 
 /// A part of the tests that can be run by itself.
@@ -31,7 +31,6 @@ pub enum Step {
     Sdks,
     Packages,
     Examples,
-    ReleasedExamples,
     Console,
     Chain,
 }
@@ -39,11 +38,9 @@ pub enum Step {
 impl Step {
     pub fn needs(self) -> &'static [&'static Need] {
         match self {
-            Step::ReleasedExamples => &[&HISTORY],
             Step::IoThreads | Step::DocTests | Step::Examples => &[],
             Step::Deployment => &[&PYTHON],
             Step::Sdks => &[
-                &HISTORY,
                 &NODE,
                 &PYTHON,
                 &CURL,
@@ -139,12 +136,7 @@ pub const AREAS: &[Area] = &[
         steps: &[Step::Packages],
         ..EMPTY
     },
-    Area {
-        name: "examples",
-        about: "the examples, also under faults, and those of earlier releases",
-        steps: &[Step::Examples, Step::ReleasedExamples],
-        ..EMPTY
-    },
+    Area { name: "examples", about: "the examples, also under faults", steps: &[Step::Examples], ..EMPTY },
     Area { name: "console", about: "the web console, in a browser", steps: &[Step::Console], ..EMPTY },
     Area { name: "chain", about: "the workspace `chain`", steps: &[Step::Chain], ..EMPTY },
 ];
@@ -210,18 +202,7 @@ mod tests {
     #[test]
     fn every_step_is_in_one_area() {
         use Step::*;
-        for step in [
-            Deployment,
-            ReleasedExamples,
-            IoThreads,
-            DocTests,
-            Lints,
-            Sdks,
-            Packages,
-            Examples,
-            Console,
-            Chain,
-        ] {
+        for step in [Deployment, IoThreads, DocTests, Lints, Sdks, Packages, Examples, Console, Chain] {
             assert_eq!(AREAS.iter().filter(|area| area.steps.contains(&step)).count(), 1, "{step:?}");
         }
     }

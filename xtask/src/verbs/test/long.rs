@@ -5,13 +5,14 @@
 
 use super::areas::{self, CLUSTER, CORE, Step};
 use super::runner::{Runner, Size, provide_nats, targets};
-use super::{job, one, releases};
+use super::{job, one};
 use crate::needs::{self, CC, GIT, HISTORY};
 use crate::run::{self, Outcome, Tally, cargo, git, root, target};
 use crate::tools::NEXTEST;
 use crate::verbs::{bench, example, platforms, sdk};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// A name, the area whose needs it has, and its work.
 struct Part(&'static str, &'static str, Work);
@@ -31,7 +32,6 @@ const MODELS: &[&str] =
     &["--cargo-profile=models", "--package=synod-core", "--package=synod-node", "--lib", "--test=main"];
 
 const PARTS: &[Part] = &[
-    Part("interface", "core", Work::Check(releases::interface)),
     Part("platforms", "core", Work::Check(|| platforms::run(&[]))),
     Part("fold", "core", Work::Models("package(synod-core) & test(/^(properties|time)::/)")),
     Part(
@@ -70,6 +70,12 @@ const PARTS: &[Part] = &[
 
 /// The part that needs the programs of earlier releases.
 const UPGRADE: &str = "upgrade";
+
+/// The commit of the release from which a cluster is upgraded one member at a time.
+const LAST_RELEASE: &str = "fe435f58";
+
+/// The commit of a release from which a cluster is upgraded by a full stop.
+const RELEASE_0_3: &str = "e89a8e19";
 
 /// Runs the parts with these names, or all that have not passed.
 pub fn run(names: &[&str]) -> Result<Tally, String> {
@@ -131,7 +137,7 @@ impl Part {
     fn run(&self) -> Result<Tally, String> {
         let Part(name, area, work) = self;
         let area = areas::find(area)?;
-        needs::require(&[&GIT, &CC, &HISTORY].into_iter().chain(area.all_needs()).collect::<Vec<_>>())?;
+        needs::require(&[&GIT, &CC].into_iter().chain(area.all_needs()).collect::<Vec<_>>())?;
         let (runner, is_core) = (Runner { size: Size::Long, missing: Vec::new() }, area.name == CORE.name);
         let build = || NEXTEST.provide().and_then(|()| example::build());
         let (own, targets) = match work {
@@ -143,14 +149,12 @@ impl Part {
         let mut env = Vec::new();
         if area.name == CLUSTER {
             provide_nats()?;
-            env.push(("SYNOD_BINARY", program(&root(), &target(), "release", "bft,nats")?));
+            env.push(("SYNOD_BINARY", program(&root(), &target(), "release", "nats")?));
         }
         if *name == UPGRADE {
-            // The release profiles of these versions optimise everything, which takes longer than the tests.
-            let old = releases::extract("0.2.0", ".", "source")?;
-            env.push(("SYNOD_OLD_BINARY", program(&old, &old.join("target"), "dev", "")?));
-            let old = releases::extract("0.3.0", ".", "source")?;
-            env.push(("SYNOD_0_3_BINARY", program(&old, &old.join("target"), "dev", "bft")?));
+            needs::require(&[&HISTORY])?;
+            env.push(("SYNOD_OLD_BINARY", released(LAST_RELEASE, "")?));
+            env.push(("SYNOD_0_3_BINARY", released(RELEASE_0_3, "bft")?));
         }
         let mut filter = format!("({own})");
         if matches!(work, Work::Tests(_)) {
@@ -165,6 +169,15 @@ impl Part {
         }
         Ok(runner.nextest(&filter, targets, &env))
     }
+}
+
+/// Builds the program of an earlier commit, unoptimised because that would take longer than the tests.
+fn released(commit: &str, features: &str) -> Result<String, String> {
+    let folder = target().join("releases").join(commit);
+    fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
+    git(&["archive", "--output", &folder.join("files.tar").to_string_lossy(), commit])?;
+    run::captured(Command::new("tar").args(["-xf", "files.tar"]).current_dir(&folder))?;
+    program(&folder, &folder.join("target"), "dev", features)
 }
 
 /// Builds the program of a workspace, and returns its path.

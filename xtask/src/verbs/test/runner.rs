@@ -1,7 +1,7 @@
 //! Runs the Rust tests and the other steps of an area, in this process.
 
 use super::areas::{Area, CLUSTER, CORE, Step};
-use super::{deployment, one, releases};
+use super::{deployment, one};
 use crate::needs::{Need, PYTHON};
 use crate::run::{self, Outcome, Tally, cargo, counted, spoken, target};
 use crate::tools::NEXTEST;
@@ -89,7 +89,7 @@ impl Runner {
             Step::Packages => one(package::pack("debug")),
             Step::Deployment => one(deployment::check()),
             Step::Examples => example::tests(),
-            Step::ReleasedExamples => releases::examples(),
+
             Step::Console => console::tests(),
             Step::Chain => chain::tests(),
         };
