@@ -8,7 +8,7 @@ from threading import Timer
 
 import durable_worker
 import pytest
-from test_releases import ROOT, git
+from test_releases import RELEASE, ROOT, git
 from workers import stops
 
 from synod import Client
@@ -25,10 +25,10 @@ def test_a_killed_agent_repeats_only_the_running_call(client: Client, tmp_path: 
     command = [sys.executable, durable_worker.__file__, heading]
     task = client.queue.push("write", "look up a and b", backoff_ms=0).task
     claims = client.events(after="0", event="queue.claimed")
-    old = git("archive", "e89a8e19", "sdk/python/src")
+    old = git("archive", RELEASE, "sdk/python/src")
     subprocess.run(["tar", "-xC", tmp_path], input=old, check=True)
     for calls in LIVES:
-        # The SDK of release 0.3 leaves the run half done.
+        # The SDK of the last release leaves the run half done.
         env["PYTHONPATH"] = str((tmp_path if calls is LIVES[0] else ROOT) / "sdk/python/src")
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as worker:
             late = Timer(60, worker.kill)

@@ -45,7 +45,7 @@ SHELL = """$SYNOD step pay -- false; $SYNOD step ship -- sh -c 'echo $SYNOD_STEP
 def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("release")
     subprocess.run(
-        ["tar", "-xC", folder], input=subprocess.check_output(["git", "archive", "e89a8e19", "sdk"], cwd=ROOT)
+        ["tar", "-xC", folder], input=subprocess.check_output(["git", "archive", "fe435f58", "sdk"], cwd=ROOT)
     )
     (folder / "sdk/typescript/node_modules").symlink_to(ROOT / "sdk/typescript/node_modules")
     subprocess.run(["npm", "run", "--silent", "build"], cwd=folder / "sdk/typescript", check=True)
@@ -65,7 +65,7 @@ def printed(client: Client, program: str, root: Path = ROOT) -> list[str]:
 
 @pytest.mark.parametrize("program", [PYTHON, TYPESCRIPT, VERCEL], ids=["python", "typescript", "vercel"])
 def test_a_run_of_the_last_release_goes_on(client: Client, release: Path, program: str) -> None:
-    client.space.set("common_step_keys", 0)  # As in a space of that release.
+    client.space.set("common_step_keys", 0)  # As in a space that was created before release 0.4.
     client.queue.push("work", backoff_ms=0)
     paid, key = printed(client, program, release)
     assert (paid, printed(client, program)) == ("paid", [key])
