@@ -153,7 +153,7 @@ fn what_is_named_as_a_person_knows_it_is_nowhere_on_the_disk() {
     assert!(SECRETS.iter().all(|secret| found(&house, &SECRETS).iter().any(|(word, _)| word == secret)));
 
     redact(&house, &["--mail", &mail], &SECRETS[..1]);
-    redact(&house, &["--message", &reply], &SECRETS[1..2]);
+    redact(&house, &["--mail", &reply], &SECRETS[1..2]);
     let done = redact(&house, &["--task", &task], &SECRETS[2..5]);
     assert_eq!(done["erased"].as_array().map(Vec::len), Some(3), "body, note and result: {done}");
     redact(&house, &["--topic", "t", "--offset", "2"], &SECRETS[5..6]);
@@ -182,7 +182,7 @@ fn what_is_named_as_a_person_knows_it_is_nowhere_on_the_disk() {
     grow(&house);
     grow(&house);
     until("what nothing refers to is given back", || {
-        house.json(&["status"])["node"]["numbers"]["parts_rewritten"].as_u64().unwrap() > 0
+        house.json(&["status"])["node"]["numbers"]["log_parts_rewritten_total"].as_u64().unwrap() > 0
     });
     is_forgotten(&house, "after the log was written anew");
     house.kill();

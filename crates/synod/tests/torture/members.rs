@@ -182,6 +182,11 @@ impl Cluster {
 
     /// A metric of the whole node.
     pub fn metric(&self, nth: usize, name: &str) -> Option<u64> {
+        self.metric_as(nth, name)
+    }
+
+    /// The same as another type.
+    pub fn metric_as<T: std::str::FromStr>(&self, nth: usize, name: &str) -> Option<T> {
         let text = Client::new(&self.dirs[nth], "probe").text("GET", "/metrics", &[], "").ok()?.1;
         text.lines().find_map(|line| line.strip_prefix(&format!("synod_{name} "))?.parse().ok())
     }

@@ -88,7 +88,7 @@ fn distant(with_nats: bool) {
     cluster.push_large(1, 800_000);
     cluster.replace_leader(|cluster| cluster.push_large(1, 800_000));
     // The links were really slow.
-    assert!(cluster.metric(0, "cluster_round_trip_milliseconds") >= Some(100));
+    assert!(cluster.metric_as::<f64>(0, "cluster_round_trip_seconds") >= Some(0.1));
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn slow_disks(with_nats: bool) {
     let mut cluster = Cluster::on_hosts(dir.path(), with_nats);
     (0..3).for_each(|nth| cluster.machines().slow_flushes(nth, 200));
     cluster.replace_leader(|cluster| cluster.push_large(1, 100_000));
-    assert!(with_nats || cluster.metric(0, "cluster_flush_milliseconds") >= Some(100));
+    assert!(with_nats || cluster.metric_as::<f64>(0, "cluster_flush_seconds") >= Some(0.1));
 }
 
 #[test]

@@ -47,9 +47,9 @@ impl Counts {
 
 type Read = fn(&SpaceStatus) -> u64;
 
-/// The metrics of each space: name, type, help, value.
+/// The metrics of each space: name, type, help, value. Durations are read in microseconds.
 const SPACE: &[(&str, &str, &str, Read)] = &[
-    ("index", "counter", "The newest durable index.", |s| s.index),
+    ("durable_index", "gauge", "The newest durable index.", |s| s.index),
     ("parked", "gauge", "Requests that wait, such as claims on an empty queue.", |s| s.parked),
     ("work_queued", "gauge", "Requests of normal priority not written yet.", |s| s.work_queued),
     ("relief_queued", "gauge", "Requests of reserved priority not written yet.", |s| s.relief_queued),
@@ -59,15 +59,15 @@ const SPACE: &[(&str, &str, &str, Read)] = &[
     ("withdrawn_total", "counter", "Waits and grants taken back from disconnected callers.", |s| s.withdrawn),
     ("batch_max", "gauge", "Requests in the largest entry since the start.", |s| s.batch_max),
     ("syncs_total", "counter", "Syncs of the log since the start.", |s| s.syncs),
-    ("sync_p50_microseconds", "gauge", "Median duration of a sync.", |s| s.sync_p50_us),
-    ("sync_p99_microseconds", "gauge", "99th percentile of the duration of a sync.", |s| s.sync_p99_us),
+    ("sync_p50_seconds", "gauge", "Median duration of a sync.", |s| s.sync_p50_us),
+    ("sync_p99_seconds", "gauge", "99th percentile of the duration of a sync.", |s| s.sync_p99_us),
     (
-        "parts_rewritten",
+        "log_parts_rewritten_total",
         "counter",
         "Parts of the log rewritten without redacted or unneeded payloads.",
         |s| s.parts_rewritten,
     ),
-    ("bytes_given_back", "counter", "Disk space freed by rewriting, in bytes.", |s| s.bytes_given_back),
+    ("log_freed_bytes_total", "counter", "Disk space freed by rewriting, in bytes.", |s| s.bytes_given_back),
     ("bytes_dead", "gauge", "Unreferenced payloads in the log, in bytes.", |s| s.bytes_dead),
     ("erasures_under_way", "gauge", "Redactions not yet applied to the files.", |s| s.erasures_under_way),
     ("erasure_parts_left", "gauge", "Segments that redactions have yet to read.", |s| s.erasure_parts_left),
@@ -109,58 +109,40 @@ const SPACE: &[(&str, &str, &str, Read)] = &[
 /// The value for the whole node; `None` if a total has no meaning.
 fn whole(name: &str, of_spaces: impl Iterator<Item = u64>) -> Option<u64> {
     match name {
-        "index" | "checkpoint_index" => None,
-        "batch_max" | "sync_p50_microseconds" | "sync_p99_microseconds" => of_spaces.max(),
+        "durable_index" | "index" | "checkpoint_index" => None,
+        "batch_max" | "sync_p50_seconds" | "sync_p99_seconds" => of_spaces.max(),
         _ => Some(of_spaces.sum()),
     }
 }
 
-/// Names that break the conventions of Prometheus, and stay for those who use them.
-/// Each has a successor: its name, its type, and how many of the old unit make one of the new.
-const SUCCESSORS: [(&str, &str, &str, f64); 10] = [
-    ("index", "durable_index", "gauge", 1.0),
-    ("parts_rewritten", "log_parts_rewritten_total", "counter", 1.0),
-    ("bytes_given_back", "log_freed_bytes_total", "counter", 1.0),
-    ("uptime_milliseconds", "uptime_seconds", "gauge", 1e3),
-    ("sync_p50_microseconds", "sync_p50_seconds", "gauge", 1e6),
-    ("sync_p99_microseconds", "sync_p99_seconds", "gauge", 1e6),
-    ("cluster_undecided_milliseconds", "cluster_undecided_seconds", "gauge", 1e3),
-    ("cluster_behind_milliseconds", "cluster_behind_seconds", "gauge", 1e3),
-    ("cluster_flush_milliseconds", "cluster_flush_seconds", "gauge", 1e3),
-    ("cluster_round_trip_milliseconds", "cluster_round_trip_seconds", "gauge", 1e3),
-];
+/// The SDKs list spaces by this name.
+const OLD_INDEX: (&str, &str, &str, Read) =
+    ("index", "counter", "The older form of synod_durable_index.", |s| s.index);
 
 /// The text of an answer.
 #[derive(Default)]
 pub(crate) struct Metrics {
     text: String,
-    /// The metrics that have a successor.
-    old: String,
-    /// The metric that was begun last, and the name and unit of its successor.
+    /// The metric that was begun last.
     name: &'static str,
-    successor: Option<(&'static str, f64)>,
 }
 
 impl Metrics {
     /// Begins a metric.
     pub fn begin(&mut self, name: &'static str, kind: &str, help: &str) -> &mut Self {
-        let head =
-            |name, kind, help: &str| format!("# HELP synod_{name} {help}\n# TYPE synod_{name} {kind}\n");
-        (self.name, self.successor) = (name, None);
-        match SUCCESSORS.into_iter().find(|(old, ..)| *old == name) {
-            Some((_, new, new_kind, unit)) => {
-                self.old += &head(name, kind, &format!("The older form of synod_{new}."));
-                self.text += &head(new, new_kind, help);
-                self.successor = Some((new, unit));
-            }
-            None => self.text += &head(name, kind, help),
-        }
+        let _ = writeln!(self.text, "# HELP synod_{name} {help}\n# TYPE synod_{name} {kind}");
+        self.name = name;
         self
     }
 
     /// Adds its only value.
     pub fn value(&mut self, value: u64) {
         self.line("", &value);
+    }
+
+    /// Adds its only value, in seconds.
+    pub fn seconds(&mut self, span_ms: u64) {
+        self.line("", &(span_ms as f64 / 1e3));
     }
 
     /// Adds one of its values.
@@ -170,17 +152,12 @@ impl Metrics {
     }
 
     fn line(&mut self, labels: &str, value: &dyn Display) {
-        let text = if self.successor.is_some() { &mut self.old } else { &mut self.text };
-        let _ = writeln!(text, "synod_{}{labels} {value}", self.name);
-        if let Some((new, unit)) = self.successor {
-            let value = value.to_string().parse().unwrap_or(f64::NAN) / unit;
-            let _ = writeln!(self.text, "synod_{new}{labels} {value}");
-        }
+        let _ = writeln!(self.text, "synod_{}{labels} {value}", self.name);
     }
 }
 
 impl Server {
-    /// Answers with the metrics that the request's token may see; with `old=false`, without those that have a successor.
+    /// Answers with the metrics that the request's token may see; with `old=false`, without the two that break the conventions of Prometheus.
     pub(crate) async fn metrics(&self, headers: &HeaderMap, query: &str) -> Response<Body> {
         let (seen, mut out) = (self.seen(headers), Metrics::default());
         let mut elsewhere = match guard::token(headers) {
@@ -188,7 +165,8 @@ impl Server {
             _ => Vec::new(),
         };
         elsewhere.retain(|(name, _)| seen.spaces.binary_search_by(|it| it.space.cmp(name)).is_err());
-        self.node_metrics(&seen, &elsewhere, &mut out);
+        let has_old = !query.split('&').any(|pair| pair == "old=false");
+        self.node_metrics(&seen, &elsewhere, has_old, &mut out);
         self.cluster_metrics(&seen, &mut out);
         for (name, help, value) in self.node.remote_report().unwrap_or_default().gauges {
             out.begin(name, "gauge", help).value(value);
@@ -196,9 +174,6 @@ impl Server {
         if let Ok(token) = guard::token(headers) {
             // They are left out if a space does not answer in time.
             let _ = tokio::time::timeout(PATIENCE, self.fleet_metrics(&token, &seen, &mut out)).await;
-        }
-        if !query.split('&').any(|pair| pair == "old=false") {
-            out.text += &out.old;
         }
         let mut response = health::text(out.text);
         let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
@@ -209,9 +184,19 @@ impl Server {
     /// One value per space in `seen`, or totals if it contains none.
     ///
     /// Spaces that are `elsewhere` get only their index, by which clients list spaces.
-    fn node_metrics(&self, seen: &NodeStatus, elsewhere: &[(String, Option<u64>)], out: &mut Metrics) {
+    fn node_metrics(
+        &self,
+        seen: &NodeStatus,
+        elsewhere: &[(String, Option<u64>)],
+        has_old: bool,
+        out: &mut Metrics,
+    ) {
         out.begin("ready", "gauge", "Whether the node accepts requests.").value(seen.ready.into());
-        out.begin("uptime_milliseconds", "counter", "Time since the start.").value(seen.uptime_ms);
+        out.begin("uptime_seconds", "gauge", "Time since the start.").seconds(seen.uptime_ms);
+        if has_old {
+            out.begin("uptime_milliseconds", "counter", "The older form of synod_uptime_seconds.")
+                .value(seen.uptime_ms);
+        }
         if let Some(until) = self.certified_until() {
             out.begin(
                 "certified_until_seconds",
@@ -233,16 +218,22 @@ impl Server {
             refused.iter().for_each(|(name, count)| out.labelled(&[("command", name)], count));
         }
         let all = self.node.status().spaces;
-        for (name, kind, help, read) in SPACE {
-            let elsewhere = if *name == "index" { elsewhere } else { &[] };
+        for (name, kind, help, read) in SPACE.iter().chain(has_old.then_some(&OLD_INDEX)) {
+            let elsewhere = if matches!(*name, "durable_index" | "index") { elsewhere } else { &[] };
+            let shown = |value: u64| match name.ends_with("_seconds") {
+                true => (value as f64 / 1e6).to_string(),
+                false => value.to_string(),
+            };
             if !seen.spaces.is_empty() || !elsewhere.is_empty() {
                 out.begin(name, kind, help);
                 for (space, index) in elsewhere {
                     out.labelled(&[("space", space)], &index.map_or("NaN".to_owned(), |it| it.to_string()));
                 }
-                seen.spaces.iter().for_each(|space| out.labelled(&[("space", &space.space)], &read(space)));
+                seen.spaces
+                    .iter()
+                    .for_each(|space| out.labelled(&[("space", &space.space)], &shown(read(space))));
             } else if let Some(total) = whole(name, all.iter().map(read)) {
-                out.begin(name, kind, help).value(total);
+                out.begin(name, kind, help).line("", &shown(total));
             }
         }
     }

@@ -34,23 +34,15 @@ impl Server {
             )
             .value(spare as u64);
         }
-        out.begin("cluster_undecided_milliseconds", "gauge", "The longest current wait for a commit.")
-            .value(led().map(|group| group.undecided_ms).max().unwrap_or(0));
-        out.begin(
-            "cluster_behind_milliseconds",
-            "gauge",
-            "For how long this node has lacked a committed entry.",
-        )
-        .value(groups.values().map(|group| group.lag_ms).max().unwrap_or(0));
-        out.begin(
-            "cluster_flush_milliseconds",
-            "gauge",
-            "The recent duration of this node's slower flushes.",
-        )
-        .value(cluster.contacts.of(cluster.identity.id).about.flush_ms);
+        out.begin("cluster_undecided_seconds", "gauge", "The longest current wait for a commit.")
+            .seconds(led().map(|group| group.undecided_ms).max().unwrap_or(0));
+        out.begin("cluster_behind_seconds", "gauge", "For how long this node has lacked a committed entry.")
+            .seconds(groups.values().map(|group| group.lag_ms).max().unwrap_or(0));
+        out.begin("cluster_flush_seconds", "gauge", "The recent duration of this node's slower flushes.")
+            .seconds(cluster.contacts.of(cluster.identity.id).about.flush_ms);
         let slowest = members.keys().map(|id| cluster.contacts.of(*id).round_trip).max().unwrap_or_default();
-        out.begin("cluster_round_trip_milliseconds", "gauge", "The longest round trip to another member.")
-            .value(slowest.as_millis() as u64);
+        out.begin("cluster_round_trip_seconds", "gauge", "The longest round trip to another member.")
+            .seconds(slowest.as_millis() as u64);
         groups.retain(|name, _| seen.spaces.iter().any(|space| space.space == *name));
         if groups.is_empty() {
             return;

@@ -87,7 +87,6 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             named(&findings.owing)
         )));
     }
-    // Release 0.3 has the other selections, and erases with them in any case.
     if !findings.readers.is_empty() && matches!(which, Which::Label(_)) && !matches.is("force") {
         return Err(Failure::refused(format!(
             "nothing was erased: these other unfinished tasks need the payloads, and may die without them: {}; let them end, or add --force",
@@ -343,7 +342,7 @@ async fn wait(place: &Place, index: u64, is_placed: bool) -> Result<(), Failure>
     loop {
         let numbers = status::numbers(&synod, &place.space).await;
         // A member of a cluster may pass on the leader's reply before it has the entry.
-        let is_behind = numbers.get("index").and_then(Value::as_u64).is_some_and(|own| own < index);
+        let is_behind = numbers.get("durable_index").and_then(Value::as_u64).is_some_and(|own| own < index);
         match numbers.get("erasures_under_way").and_then(Value::as_u64) {
             Some(0) if !is_behind => return Ok(()),
             Some(_) => progress.tell(|| {

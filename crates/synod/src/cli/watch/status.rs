@@ -156,7 +156,7 @@ fn read_metrics(text: &str, space: &str) -> Map<String, Value> {
     for line in text.lines().filter(|line| !line.starts_with('#')) {
         let Some((name, value)) = line.rsplit_once(' ') else { continue };
         let name = name.strip_suffix(&label).unwrap_or(name);
-        if let (Some(name), Ok(value)) = (name.strip_prefix("synod_"), value.parse::<u64>())
+        if let (Some(name), Ok(value)) = (name.strip_prefix("synod_"), value.parse::<serde_json::Number>())
             && !name.contains('{')
         {
             numbers.insert(name.to_owned(), value.into());
@@ -172,22 +172,21 @@ fn read_metrics(text: &str, space: &str) -> Map<String, Value> {
 
 fn of_space(about: &Whole<space::ShowReply>, numbers: &Map<String, Value>) -> String {
     let number = |name: &str| numbers.get(name).and_then(Value::as_u64);
+    let micros = |name: &str| Some((numbers.get(name)?.as_f64()? * 1e6).round() as u64);
     let mut parts = vec![
-        format!("index {}", about.index().as_u64().or(number("index")).unwrap_or(0)),
+        format!("index {}", about.index().as_u64().or(number("durable_index")).unwrap_or(0)),
         format!("epoch {}", about.epoch),
         format!("{} waiting", about.parked),
     ];
     // The proxy of a council has no log, and a member does not time its flushes.
     if let Some(bytes @ 1..) = number("log_bytes") {
         parts.push(format!("log {}", time::bytes(bytes)));
-        if let (Some(p50), Some(p99 @ 1..)) =
-            (number("sync_p50_microseconds"), number("sync_p99_microseconds"))
-        {
+        if let (Some(p50), Some(p99 @ 1..)) = (micros("sync_p50_seconds"), micros("sync_p99_seconds")) {
             parts.push(format!("sync {p50} µs, p99 {p99} µs"));
         }
     }
-    if let Some(up) = number("uptime_milliseconds") {
-        parts.push(format!("up {}", time::span(up)));
+    if let Some(up) = micros("uptime_seconds") {
+        parts.push(format!("up {}", time::span(up / 1_000)));
     }
     parts.join(" · ")
 }
