@@ -257,7 +257,7 @@ fn check_commands(envelope: &Envelope<'_>, spec: &Spec, recorded: &Recorded<'_>)
             _ => continue,
         };
         return Err(unsupported(format!(
-            "{} is not possible in a council: {why}; see docs/councils.md",
+            "{} is not possible in a council: {why}; see docs/guide/councils.md",
             spec.name()
         )));
     }

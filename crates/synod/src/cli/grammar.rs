@@ -1,7 +1,7 @@
 //! Builds `synod MACHINE VERB` from every command spec in the catalogue.
 //!
 //! The spec names at most three positional fields; every other field is `--name`.
-//! Underscores in names become hyphens; both spellings are accepted.
+//! Underscores in names become hyphens. An option may also be spelled like its field in the reference.
 //!
 //! | field kind | on the command line |
 //! |---|---|
@@ -86,9 +86,6 @@ pub fn verb(spec: &Spec) -> Command {
     let mut command = Command::new(spelling(spec.verb))
         .about(as_typed(spec.about.trim().trim_end_matches('.'), spec))
         .after_long_help(more(spec));
-    if spec.verb.contains('_') {
-        command = command.alias(spec.verb);
-    }
     let (standing, named): (Vec<&Field>, Vec<&Field>) =
         spec.fields.iter().partition(|field| spec.positional.contains(&field.name));
     for (n, name) in spec.positional.iter().enumerate() {

@@ -91,7 +91,7 @@ fn schedules_with_types() {
 fn how_late_a_tick_may_come_is_said_with_skip() {
     let house = House::open();
     let count = ["--", "kv", "increment", "polls"];
-    for (words, late_ms) in [(&["--late", "5s"][..], 5_000), (&["--late-ms", "0"], 0), (&[], 60_000)] {
+    for (words, late_ms) in [(&["--late", "5s"][..], 5_000), (&["--late", "0"], 0), (&[], 60_000)] {
         let every = [&["schedule", "every", "poll", "5m", "--missed", "skip"], words, &count].concat();
         assert_eq!(house.run(&every).exit, 0, "{words:?}");
         let shown = house.json(&["schedule", "show", "poll"]);

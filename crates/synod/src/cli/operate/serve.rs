@@ -35,7 +35,6 @@ const SCARCE: u64 = 1 << 30;
 /// Defines the command.
 pub fn command() -> Command {
     Command::new("serve")
-        .alias("start")
         .about("Start a node in the foreground")
         .arg(option("http", "ADDR", "Listen address; `:0` picks a free port; default: 127.0.0.1:7171"))
         .arg(option("redis", "ADDR", "Also speak the Redis protocol at this address, such as 127.0.0.1:6380, for the space of --space; default: off"))

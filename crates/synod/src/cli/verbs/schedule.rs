@@ -43,7 +43,7 @@ pub fn command(machine: Command) -> Command {
             .arg(word("schedule", "SCHEDULE", "Name of the schedule").index(1))
             .arg(word("when", when, shape).index(2))
             .arg(option("missed", "WHICH", MISSED).value_parser(PossibleValuesParser::new(Missed::WORDS)))
-            .arg(option("late", "SPAN", LATE).visible_alias("late-ms"))
+            .arg(option("late", "SPAN", LATE))
             .arg(flag("if-absent", "Do nothing if the schedule exists already"))
             .arg(
                 word("words", "COMMAND", "Command to run, written as after `synod`")

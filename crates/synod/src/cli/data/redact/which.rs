@@ -65,7 +65,7 @@ pub fn words(command: Command) -> Command {
     let ordinal = option("ordinal", "N", "Only this payload of the request, counted from 0; repeatable");
     let (any, all) = (clap::value_parser!(u32), clap::value_parser!(u64).range(1..));
     command
-        .arg(number("mail", "MESSAGE", "Message, by its number").alias("message"))
+        .arg(number("mail", "MESSAGE", "Message, by its number"))
         .arg(number("task", "TASK", "Task, with its steps and output, and all tasks that it has led to"))
 .arg(option("label", "LABEL", "All tasks with this label; `account=NAME` for the tasks of an account"))
         .arg(option("topic", "TOPIC", "Message of this topic; needs --offset").requires("offset"))
