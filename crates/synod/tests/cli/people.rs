@@ -205,13 +205,11 @@ fn an_empty_answer_is_none() {
 }
 
 #[test]
-fn a_number_that_is_no_option_picks_by_its_place_only_without_the_id_of_the_question() {
+fn a_number_picks_no_option_that_is_listed_without_a_number() {
     let house = House::open();
     let task = ask(&house, "heron", "how many seats?", "2,4,6");
-    let id = house.ask(&format!("queue show {task}"))["question_id"].to_string();
-    let said = house.run(&["answer", &task, "3", "--question", &id]);
-    assert!(said.exit == 2 && said.err.contains("no option 3; give one of"), "{said:?}");
     let said = house.run(&["answer", &task, "3"]);
-    assert!(said.exit == 0 && said.err.contains("picks `6` by its place"), "{said:?}");
-    assert_eq!(house.ask("queue claim q --as robin")["tasks"][0]["answer"], "6");
+    assert!(said.exit == 2 && said.err.contains("no option 3; give one of"), "{said:?}");
+    assert_eq!(house.run(&["answer", &task, "2"]).exit, 0);
+    assert_eq!(house.ask("queue claim q --as robin")["tasks"][0]["answer"], "2");
 }

@@ -17,7 +17,7 @@ interface Consumable {
 /** Converts the output of a tool for the model. */
 export type Conversion = (call: { output: unknown }) => unknown;
 
-/** In other runs a fatal error ends the task at once, as programs of release 0.3 expect. */
+/** In other runs a fatal error ends the task at once. */
 const mayCompensate = ({ terms, claimed }: Run): boolean =>
   Boolean(terms.strict || terms.cancelGraceMs || claimed.cancelling);
 

@@ -1,6 +1,6 @@
 // The note of a task, and the answers that it has from earlier runs.
 //
-// A program that parks its task itself, as workers of release 0.2 did, gets only the newest answer with each claim.
+// A program that parks its task itself gets only the newest answer with each claim.
 // Such answers are no steps, so they are kept in the progress note; the SDK for Python stores the same:
 //
 //   {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer"}, …]}}}

@@ -50,7 +50,7 @@ fn member(field: &Field, matches: &ArgMatches) -> Result<String, Failure> {
     if matches!(field.kind, Kind::Payload | Kind::Value | Kind::Json) {
         return payload(field.name, words.first().map_or("", |word| word));
     }
-    // Release 0.3 accepts it, but it is usually an unset shell variable.
+    // An empty prefix is valid, but it is usually an unset shell variable.
     if field.name == "prefixes" && words.iter().flat_map(|word| word.split(',')).any(str::is_empty) {
         crate::cli::show::note(
             "an empty prefix fits all names; if that was not meant, repeat the command without it",

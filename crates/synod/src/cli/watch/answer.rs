@@ -51,10 +51,6 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         return place.say(reply, format!("answered message {id} with message {}", sent.message));
     };
     let question = Question::of_task(&task.into());
-    // Without `--question` this may be a script for release 0.3, in which a number picks any option.
-    if matches.number("question").is_some() {
-        question.iter().try_for_each(|question| check_clear(typed, question))?;
-    }
     let answer = said(id, member("answer", typed, question.as_ref())?)?;
     let named = matches.number("question").or(question.and_then(|it| it.attached.question_id));
     let named = named.map(|id| format!(",\"question_id\":{id}")).unwrap_or_default();
@@ -83,29 +79,17 @@ async fn answer(space: &Space, me: &str, id: u64, typed: &str) -> Result<String,
     Ok(text)
 }
 
-/// Refuses a number that is no option, if the options are listed without numbers.
-fn check_clear(typed: &str, question: &Question) -> Result<(), Failure> {
-    let is_option = question.options.iter().any(|option| option == typed);
-    if question.is_numbered() || is_option || typed.parse::<usize>().is_err() {
-        return Ok(());
-    }
-    Err(Failure::usage(format!("no option {typed}; give one of {}", question.choices())))
-}
-
 /// `"answer":JSON`: the option that a number picks, otherwise the text as given.
 fn member(name: &str, typed: &str, question: Option<&Question>) -> Result<String, Failure> {
     let options = question.map_or(&[][..], |question| &question.options);
     let text = |text: &str| Ok(format!("{}:{}", words::quoted(name), words::quoted(text)));
     match typed.parse::<usize>() {
         _ if options.iter().any(|option| option == typed) => text(typed),
+        Ok(_) if question.is_some_and(|it| !it.is_numbered()) => {
+            let choices = question.map(Question::choices).unwrap_or_default();
+            Err(Failure::usage(format!("no option {typed}; give one of {choices}")))
+        }
         Ok(n) if !options.is_empty() => match n.checked_sub(1).and_then(|n| options.get(n)) {
-            Some(option) if question.is_some_and(|it| !it.is_numbered()) => {
-                show::note(format!(
-                    "{n} is no option, so it picks `{}` by its place",
-                    show::harmless(option)
-                ));
-                text(option)
-            }
             Some(option) => text(option),
             None => Err(Failure::usage(format!("no option {n}; give 1 to {}, or a text", options.len()))),
         },
@@ -228,12 +212,12 @@ mod tests {
             let question = Question::of_task(&questions::example(1, "?", &options, 0)).unwrap();
             for (mark, option) in question.marked() {
                 let typed = if mark == "-" { &option } else { &mark };
-                check_clear(typed, &question).unwrap();
                 let sent = member("answer", typed, Some(&question)).unwrap();
                 assert_eq!(sent, format!(r#""answer":"{option}""#), "{options:?}");
             }
         }
         let question = Question::of_task(&questions::example(1, "?", &["2", "4", "6"], 0)).unwrap();
-        assert_eq!(check_clear("3", &question).unwrap_err().text, "no option 3; give one of 2 · 4 · 6");
+        let refused = member("answer", "3", Some(&question)).unwrap_err();
+        assert_eq!(refused.text, "no option 3; give one of 2 · 4 · 6");
     }
 }

@@ -212,7 +212,7 @@ async def whole_run(
 ) -> AsyncIterator[AgentRun]:
     """Like `agent_run`, but in a saga it fails only when its running calls have ended, before any compensation.
 
-    Other workers get the error at once, as programs of release 0.3 expect.
+    Other workers get the error at once.
     """
     run, outer, start = task._run, _agent.get(), _runs(task).start(name, given, thread)
     await _runs(task).await_owners(start)

@@ -1,6 +1,6 @@
 """What questions have beyond other waits: answers that are no steps, and checks for questions that have changed.
 
-A program that parks its task itself, as workers of release 0.2 did, gets only the newest answer with each claim.
+A program that parks its task itself gets only the newest answer with each claim.
 Such answers are kept in the progress note; the SDK for TypeScript stores the same:
 
     {"note": NOTE, "answers": {WORDS: ANSWER, …, "": {"questions": [{"question", "options", "answer"}, …]}}}
