@@ -238,7 +238,7 @@ pub struct Status {
     pub evidence: Vec<String>,
     /// The last entry that it refused to vote for, and why.
     pub objection: Option<String>,
-    /// Its release, and the newest fold version of that; empty and 0 up to release 0.3.
+    /// Its release, and the newest fold version of that.
     pub release: (String, u16),
     /// The fold version of the council.
     pub fold_version: u16,

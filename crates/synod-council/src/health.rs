@@ -37,7 +37,7 @@ pub struct Row {
 impl Row {
     /// The newest fold version that it has, if it answers.
     pub fn newest(&self) -> Option<u16> {
-        self.status.as_ref().map(|status| status.release.1.max(RELEASED))
+        self.status.as_ref().map(|status| status.release.1)
     }
 }
 

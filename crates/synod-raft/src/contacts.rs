@@ -83,7 +83,7 @@ pub struct Contact {
     pub round_trip: Duration,
     /// It answers, and cannot read all entries that this node writes.
     pub is_older: bool,
-    /// What it last said about itself. All zeros from a release that has heartbeats only within spaces.
+    /// What it last said about itself. All zeros until it has been heard.
     pub about: About,
 }
 
@@ -185,8 +185,9 @@ impl Contacts {
             let mut state = locked(&self.state);
             let Some(peer) = state.peers.get_mut(&id) else { return };
             peer.unanswered = peer.unanswered.saturating_sub(1);
-            let Ok(reply) = reply else { return };
-            let Pulse { about, edition, .. } = Pulse::decode(&reply).unwrap_or_default();
+            let Some(Pulse { about, edition, .. }) = reply.ok().and_then(|it| Pulse::decode(&it)) else {
+                return;
+            };
             let sample = sent.elapsed().min(SAMPLE_MAX);
             peer.round_trip = (peer.round_trip * 7 + sample) / 8;
             peer.told = edition;

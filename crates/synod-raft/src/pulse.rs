@@ -28,7 +28,7 @@ pub struct About {
 }
 
 /// A heartbeat, or its reply.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct Pulse {
     pub about: About,
     /// Counts the changes of the sender's claims. In a reply: the edition that the receiver has.

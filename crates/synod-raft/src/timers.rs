@@ -230,20 +230,14 @@ impl Timers {
     /// Sends a heartbeat of this space if one is due, and returns the time until the next.
     async fn send_heartbeat(&mut self, view: &View, was_active: bool) -> Duration {
         let contacts = &self.seen.contacts;
-        let (mut needs_all, mut is_unsure) = (false, view.committed < view.entries);
+        let mut is_unsure = view.committed < view.entries;
         for (id, has) in view.matched.iter().filter(|(id, _)| **id != contacts.id) {
             let (contact, follower) = (contacts.of(*id), self.seen.state().followers.get(id).copied());
             let has_answered = follower.is_some_and(|it| it.answered == Some(contact.about.run));
-            // An older release does not read claims.
-            needs_all |= contact.answers && contact.about.run == 0;
             is_unsure |= contact.answers && (!has_answered || *has < view.committed);
         }
         self.heartbeat.1 |= was_active || is_unsure;
-        let interval = match (needs_all, self.heartbeat.1) {
-            (true, _) => contacts.timing.heartbeat().min(Duration::from_millis(100)),
-            (false, true) => contacts.timing.election(),
-            (false, false) => IDLE,
-        };
+        let interval = if self.heartbeat.1 { contacts.timing.election() } else { IDLE };
         if self.heartbeat.0.elapsed() >= interval {
             // One more follows the last entry, with the time of the space as of then.
             self.heartbeat = (Instant::now(), was_active);

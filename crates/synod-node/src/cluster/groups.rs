@@ -136,28 +136,24 @@ impl Cluster {
     }
 
     /// The group for a message of another member; `None` if the space is new. An error if this node has other files for that name.
-    pub fn group_for(&self, space: &str, origin: Option<Origin>) -> io::Result<Option<Arc<dyn Group>>> {
+    pub fn group_for(&self, space: &str, origin: Origin) -> io::Result<Option<Arc<dyn Group>>> {
         let found = locked(&self.groups).get(space).map(|running| (running.group.clone(), running.origin));
         let generation =
             found.as_ref().map_or_else(|| self.facts().generation(space), |(_, own)| own.generation);
-        match (found, origin) {
-            _ if origin.unwrap_or_default().generation != generation => {
-                Err(io::Error::other("the space was deleted"))
-            }
-            (Some((_, own)), Some(origin)) if own != origin => {
-                Err(io::Error::other("the space has another history"))
-            }
-            (Some((group, _)), _) => Ok(Some(group)),
-            (None, _) if self.is_placed() && (self.layout().copies > 0 || self.held(space).is_some()) => {
+        match found {
+            _ if origin.generation != generation => Err(io::Error::other("the space was deleted")),
+            Some((_, own)) if own != origin => Err(io::Error::other("the space has another history")),
+            Some((group, _)) => Ok(Some(group)),
+            None if self.is_placed() && (self.layout().copies > 0 || self.held(space).is_some()) => {
                 Err(io::Error::other("this member does not hold the space"))
             }
             // It has entries from before the cluster, which no journal contains.
-            (None, Some(Origin { base: 1.., .. })) if self.held(space).is_none() => {
+            None if origin.base > 0 && self.held(space).is_none() => {
                 locked(&self.held).insert(space.to_owned(), generation);
                 locked(&self.lacking).insert(space.to_owned());
                 Err(io::Error::other("this member has to copy the space"))
             }
-            (None, _) => Ok(None),
+            None => Ok(None),
         }
     }
 

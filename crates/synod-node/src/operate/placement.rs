@@ -41,7 +41,7 @@ const BUSY: Duration = Duration::from_millis(100);
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Call {
-    /// Answered by every release that has placement.
+    /// Answered with nothing.
     Ping,
     /// To the leader of the directory: the fields of a `kv.put`. Answered with whether its condition held.
     Put(Value),
@@ -136,14 +136,8 @@ impl Placer {
         let answers =
             join_all(members.values().map(|member| self.call(member, call)).collect::<Vec<_>>()).await;
         let named = |((id, member), answer): ((&u64, &Member), io::Result<T>)| {
-            let what = match answer {
-                Ok(answer) => return Ok((*id, answer)),
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                    "runs an older release; upgrade it first"
-                }
-                Err(_) => "does not answer; start it first",
-            };
-            Err(io::Error::other(format!("member {id} at {} {what}", member.address)))
+            let silent = format!("member {id} at {} does not answer; start it first", member.address);
+            answer.map(|answer| (*id, answer)).map_err(|_| io::Error::other(silent))
         };
         members.iter().zip(answers).map(named).collect()
     }

@@ -100,15 +100,7 @@ impl Upkeep {
 
     /// Fails unless a change can be made now.
     async fn check(&self, all: bool) -> io::Result<()> {
-        let answering = self.cluster.answering();
-        if let Some((_, old)) = answering.iter().find(|(id, _)| self.cluster.contacts.of(**id).about.run == 0)
-        {
-            return Err(io::Error::other(format!(
-                "the member at {} runs an older release; upgrade it first",
-                old.address
-            )));
-        }
-        self.need(&self.exchange_with(&answering).await, all)
+        self.need(&self.exchange_with(&self.cluster.answering()).await, all)
     }
 
     /// Gives a change to a majority. With NATS one member can work alone, so all of them need it.

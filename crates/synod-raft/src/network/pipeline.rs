@@ -100,8 +100,7 @@ impl<S: Stream<Item = Append> + Unpin> Pipeline<'_, S> {
         };
         let entries = self.next.iter().flat_map(|(message, _)| &message.entries);
         let is_large = entries.map(|entry| size(&entry.payload)).sum::<usize>() + OVERHEAD > IN_ORDER_BYTES;
-        // A member of release 0.2 has no run, and gets each message over a connection of its own.
-        let is_alone = is_large || !contact.answers || contact.about.run == 0;
+        let is_alone = is_large || !contact.answers;
         let fits = self.underway.is_empty() || !is_alone && self.has_room();
         let Some((message, _)) = self.next.take_if(|_| fits) else { return };
         self.is_alone = is_alone;

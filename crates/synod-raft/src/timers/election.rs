@@ -126,10 +126,7 @@ impl Timers {
             while !is_majority(members, |id| granted.contains(&id)) {
                 let Some((id, reply)) = asked.next().await else { return false };
                 let Some(reply) = reply.ok().and_then(|reply| reply::read_vote(&reply)) else { continue };
-                // An older release also refuses a term that is too low; the vote itself then tells the right one.
-                let knows_more =
-                    reply.vote.leader_id().term >= vote.leader_id().term && reply.last_log_id <= last;
-                if reply.vote_granted || (knows_more && contacts.of(id).about.run == 0) {
+                if reply.vote_granted {
                     granted.insert(id);
                 }
             }

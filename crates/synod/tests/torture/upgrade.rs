@@ -1,4 +1,4 @@
-//! Rolling upgrades under load, after which the cluster turns placement on and grows.
+//! Upgrades under load, after which the cluster turns placement on and grows.
 //!
 //! `cargo xtask test --long` builds the releases, and names them in `SYNOD_OLD_BINARY` and `SYNOD_0_3_BINARY`.
 
@@ -9,7 +9,6 @@ use crate::hosts::isolated;
 use crate::members::{Anywhere, Cluster};
 use crate::placed::Placed;
 use serde_json::json;
-use std::sync::RwLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
@@ -17,38 +16,38 @@ use std::time::{Duration, Instant};
 const STAGE: Duration = Duration::from_secs(8);
 
 #[test]
-fn a_cluster_of_release_0_2_is_upgraded_in_any_order_while_clients_write() {
-    isolated(|| from("SYNOD_OLD_BINARY"));
+fn a_cluster_of_the_last_release_is_upgraded_in_any_order_while_clients_write() {
+    isolated(|| {
+        // The first node leads at the beginning.
+        for [first, second, third] in [[0, 1, 2], [1, 0, 2], [2, 1, 0]] {
+            upgrade("SYNOD_OLD_BINARY", &[&[first], &[second], &[third]]);
+        }
+    });
 }
 
 #[test]
-fn a_cluster_of_release_0_3_is_upgraded_in_any_order_while_clients_write() {
-    isolated(|| from("SYNOD_0_3_BINARY"));
+fn a_cluster_of_release_0_3_is_upgraded_by_a_full_stop() {
+    isolated(|| upgrade("SYNOD_0_3_BINARY", &[&[0, 1, 2]]));
 }
 
-fn from(release: &str) {
+/// Upgrades from the binary in this variable. The members of a stage stop together.
+fn upgrade(release: &str, stages: &[&[usize]]) {
     let old = std::env::var_os(release).expect("run `cargo xtask test --long`");
-    // The first node leads at the beginning.
-    for order in [[0, 1, 2], [1, 0, 2], [2, 1, 0]] {
-        let dir = tempfile::tempdir().unwrap();
-        upgrade(Placed::around(Cluster::of_release(dir.path(), old.clone().into()), dir.path()), order);
-    }
-}
-
-fn upgrade(mut cluster: Placed, order: [usize; 3]) {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = Placed::around(Cluster::of_release(dir.path(), old.into()), dir.path());
     let (over, counted, slowest) = (AtomicBool::new(false), AtomicU64::new(0), AtomicU64::new(0));
-    let (dirs, quiet) = (cluster.dirs[..3].to_vec(), RwLock::new(()));
+    let dirs = cluster.dirs[..3].to_vec();
     let mut client = Anywhere::new(&dirs, "heron").patient();
     (0..3).for_each(|nth| {
         Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("before-{nth}"), nth)
     });
     std::thread::scope(|scope| {
         for nth in 0..4 {
-            let (over, counted, slowest, dirs, quiet) = (&over, &counted, &slowest, &dirs, &quiet);
+            let (over, counted, slowest, dirs) = (&over, &counted, &slowest, &dirs);
             scope.spawn(move || {
                 let mut client = Anywhere::new(dirs, "wren");
                 for key in (0..).map(|n| format!("{nth} {n}")).take_while(|_| !over.load(SeqCst)) {
-                    let (_writing, begun) = (quiet.read().unwrap(), Instant::now());
+                    let begun = Instant::now();
                     client.surely("kv/increment", &key, &json!({"key": "count"})).yes();
                     slowest.fetch_max(begun.elapsed().as_millis() as u64, SeqCst);
                     counted.fetch_add(1, SeqCst);
@@ -56,19 +55,20 @@ fn upgrade(mut cluster: Placed, order: [usize; 3]) {
             });
         }
         let _over = Until(&over);
-        for nth in order {
-            assert!(cluster.nodes[nth].take().unwrap().stop().success(), "member {nth} had ended");
-            cluster.programs[nth] = crate::common::process::program();
-            cluster.run(nth);
-            until("three machines that are well", || cluster.is_whole().then_some(()));
-            if nth != order[2] {
-                cluster.fails(nth, "cluster place", "runs an older release");
+        for &stage in stages {
+            let goal = counted.load(SeqCst) + 20;
+            until("writes before the stop", || (counted.load(SeqCst) >= goal).then_some(()));
+            for &nth in stage {
+                assert!(cluster.nodes[nth].take().unwrap().stop().success(), "member {nth} had ended");
             }
-            // A member of 0.2 can freeze if it creates a space while it passes requests on.
-            let pause = quiet.write().unwrap();
-            Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("during-{nth}"), nth);
-            until("the new space on all members", || cluster.is_whole().then_some(()));
-            drop(pause);
+            for &nth in stage {
+                cluster.programs[nth] = crate::common::process::program();
+                cluster.run(nth);
+            }
+            until("three machines that are well", || cluster.is_whole().then_some(()));
+            for &nth in stage {
+                Anywhere::new(&dirs[nth..=nth], "heron").patient().put(&format!("during-{nth}"), nth);
+            }
             let (goal, end) = (counted.load(SeqCst) + 200, Instant::now() + STAGE);
             until("work that goes on", || {
                 (counted.load(SeqCst) >= goal && Instant::now() > end && cluster.is_whole()).then_some(())
@@ -87,7 +87,7 @@ fn upgrade(mut cluster: Placed, order: [usize; 3]) {
     {
         assert_eq!(client.get(&space), Some(nth));
     }
-    println!("{order:?}: {} writes, the slowest took {} ms", counted.load(SeqCst), slowest.load(SeqCst));
+    println!("{stages:?}: {} writes, the slowest took {} ms", counted.load(SeqCst), slowest.load(SeqCst));
     let holders = cluster.holders("default");
     cluster.nodes.drain(..).flatten().for_each(|node| assert!(node.stop().success()));
     holders.iter().for_each(|nth| drop(verify_clean(&cluster.dirs[*nth])));

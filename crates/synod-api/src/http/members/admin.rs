@@ -37,25 +37,12 @@ pub(crate) fn led(cluster: &Cluster) -> Map<String, Value> {
 async fn told(cluster: &Cluster, own: &BTreeMap<String, Status>) -> Map<String, Value> {
     let mut leaders = cluster.others();
     leaders.retain(|id, _| own.values().any(|status| status.leader == Some(*id)));
-    let ask = async |(id, leader)| {
-        let led = own.iter().filter(|(_, status)| status.leader == Some(id));
-        let mut told = Map::new();
-        match cluster.contacts.of(id) {
-            // Release 0.2 answers for one space at a time.
-            contact if contact.answers && contact.about.run == 0 => {
-                for (name, _) in led {
-                    told.insert(name.clone(), cluster.about(&leader, name).await);
-                }
-            }
-            _ => {
-                let said = cluster.ask(&leader, "/peer/led").await.unwrap_or_default();
-                told = serde_json::from_slice(&said).unwrap_or_default();
-            }
-        }
-        told
+    let ask = async |leader| -> Map<String, Value> {
+        let said = cluster.ask(&leader, "/peer/led").await.unwrap_or_default();
+        serde_json::from_slice(&said).unwrap_or_default()
     };
-    let asked: Vec<_> = leaders.into_iter().map(ask).collect();
-    join_all(asked).await.into_iter().flatten().filter(|(_, group)| !group.is_null()).collect()
+    let asked: Vec<_> = leaders.into_values().map(ask).collect();
+    join_all(asked).await.into_iter().flatten().collect()
 }
 
 /// The groups of a cluster in which every member has every space.

@@ -10,7 +10,7 @@
 //! The frames are those of [`link`](synod_node::cluster::net::link); their body begins with one of these kinds.
 //! Both sides send signs of life, and the leader begins with one.
 //! If the connection ends, a grant stays until its lease does, because the client may have it.
-//! A request that was not carried out this way, as with a leader of release 0.2, takes the way of all others: [`forward`](super::forward).
+//! A request that was not carried out this way takes the way of all others: [`forward`](super::forward).
 
 mod leader;
 
@@ -22,7 +22,7 @@ use std::collections::HashMap;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use synod_core::catalogue::Spec;
 use synod_node::cluster::Cluster;
 use synod_node::cluster::net::link::{read_frame, write_frame};
@@ -46,8 +46,6 @@ const UNFIT: u8 = 2;
 
 /// The size of the buffers of a connection.
 const BUFFER: usize = 64 << 10;
-/// How long no connection is tried to a leader that does not know the protocol.
-const OLD: Duration = Duration::from_secs(2);
 
 /// What became of a request.
 pub(crate) enum Passing {
@@ -178,7 +176,6 @@ impl Server {
 
 /// Keeps one connection, which is opened again when it is needed.
 async fn run(peers: Arc<Peers>, silence: Duration, mut orders: mpsc::UnboundedReceiver<Order>) {
-    let mut old_until = Instant::now();
     while let Some(first) = orders.recv().await {
         let Order::Send { to, .. } = &first else { continue };
         let to = to.clone();
@@ -186,13 +183,9 @@ async fn run(peers: Arc<Peers>, silence: Duration, mut orders: mpsc::UnboundedRe
             let mut stream = peers.open(&to, REQUESTS).await?;
             read_frame(&mut stream, 0, silence, || {}).await.map(|_| stream)
         };
-        let opened = if old_until > Instant::now() { Err(io::ErrorKind::Other.into()) } else { open.await };
-        match opened {
+        match open.await {
             Ok(stream) => drop(carry(stream, silence, first, &mut orders).await),
-            Err(error) => {
-                if error.kind() == io::ErrorKind::Unsupported {
-                    old_until = Instant::now() + OLD;
-                }
+            Err(_) => {
                 for order in std::iter::once(first).chain(std::iter::from_fn(|| orders.try_recv().ok())) {
                     if let Order::Send { reply, .. } = order {
                         let _ = reply.send(vec![UNFIT]);

@@ -15,13 +15,8 @@ use synod_node::support::task::blocking;
 /// How long a removed member keeps its connection. A leader that removes itself still has to commit that, and to hand over.
 const FAREWELL: Duration = Duration::from_secs(3);
 
-/// Handles a message to a group. The first one for a new space creates it. Release 0.2 sends no `origin`.
-pub(crate) async fn deliver(
-    node: Arc<Node>,
-    space: String,
-    origin: Option<Origin>,
-    message: Vec<u8>,
-) -> io::Result<Vec<u8>> {
+/// Handles a message to a group. The first one for a new space creates it.
+async fn deliver(node: Arc<Node>, space: String, origin: Origin, message: Vec<u8>) -> io::Result<Vec<u8>> {
     let cluster = node.cluster().cloned().ok_or(io::ErrorKind::NotConnected)?;
     let group = match cluster.group_for(&space, origin)? {
         Some(group) => group,
@@ -57,7 +52,7 @@ impl Server {
             match (is_same, space.is_empty()) {
                 (false, _) => Err(io::ErrorKind::PermissionDenied.into()),
                 (true, true) => Ok(Box::pin(ready(cluster.contacts.handle(id, &message)))),
-                (true, false) => Ok(Box::pin(deliver(self.node.clone(), space, Some(origin), message))),
+                (true, false) => Ok(Box::pin(deliver(self.node.clone(), space, origin, message))),
             }
         };
         link::serve(stream, &cluster.contacts, id, &answer).await;

@@ -1,7 +1,6 @@
 //! The port for other members of the cluster. The messages of groups have connections of their own (`link`).
 //!
 //! ```text
-//!   /peer/raft/{space}            POST, a message to a group from release 0.2; members only
 //!   /peer/seed/{space}/{before}   GET, what a copy of a space needs to follow; members, or with an invitation
 //!   /peer/log/{space}/{generation}/{first}/{last}   GET, entries that a member has missed; members only
 //!   /peer/copy                    GET, like /copy; members, or with an invitation
@@ -33,7 +32,6 @@
 //! Members are known by their certificates. This port also answers the requests of the public API, which need a token as everywhere.
 
 use super::admin;
-use super::link;
 use crate::http::Server;
 use crate::http::wire::body::Body;
 use crate::http::wire::from_wire::RequestOptions;
@@ -102,13 +100,6 @@ impl Server {
         let upkeep = || Upkeep::of(&self.node).ok_or_else(|| unavailable("this node runs alone"));
         let named = |part: &str| PartId::parse(part).ok_or_else(|| invalid("no name of a part"));
         let bytes = match words[..] {
-            ["raft", space] => {
-                members_only()?;
-                let message = body(64 << 20).await?;
-                link::deliver(self.node.clone(), space.to_owned(), None, message.into())
-                    .await
-                    .map_err(unavailable)?
-            }
             ["change", space] => {
                 members_only()?;
                 cluster.change_one(space, &body(64 << 10).await?).await.map_err(passed_on)?;

@@ -14,7 +14,7 @@ use crate::cluster::identity::{Addresses, Identity};
 use crate::cluster::joining::invitation::Invitation;
 use crate::cluster::net::peers::Peers;
 use crate::store::copy::hold;
-use crate::support::files::{found, sync_dir};
+use crate::support::files::sync_dir;
 use serde_json::{Value, json};
 use std::fs;
 use std::io;
@@ -59,8 +59,8 @@ pub fn join(
             only: None,
         };
         let joins = json!({"id": identity.id, "address": addresses.announced}).to_string();
-        // Before the copy, which may take long. A member of release 0.2 does not know this path.
-        let answer = found(member.request("/peer/vacant", Some(joins.clone().into())))?.unwrap_or_default();
+        // Before the copy, which may take long.
+        let answer = member.request("/peer/vacant", Some(joins.clone().into()))?;
         if serde_json::from_slice::<Value>(&answer).unwrap_or_default()["removed"] != true {
             break (identity, member, joins);
         }

@@ -10,8 +10,6 @@
 //! Replies come in any order, and a caller that gives up leaves the connection as it is.
 //! A connection ends when nothing has arrived on it for [`Timing::stall`](synod_raft::Timing::stall).
 //! The receiver of a large message sends signs of life while it reads, so no message has a deadline.
-//!
-//! Members of release 0.2 get one HTTP request for each message instead.
 
 use super::peers::{LINK, Peers};
 use crate::support::line::Stream;
@@ -30,16 +28,12 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, B
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout};
 
 /// No frame of a link is longer.
 const FRAME_MAX: usize = 64 << 20;
 /// The shortest and the longest pause before connecting again.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(25), Duration::from_millis(400));
-/// How long a member of release 0.2 is assumed to stay one.
-const OLD: Duration = Duration::from_secs(2);
-/// A message to such a member fails below this speed, in bytes per second.
-const OLD_RATE: u64 = 100_000;
 
 /// Tells spaces with the same name apart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -135,10 +129,6 @@ impl Link {
             let begun = Instant::now();
             match self.peers.open(&first.member, LINK).await {
                 Ok(stream) => drop(self.carry(Box::pin(stream), first).await),
-                Err(error) if error.kind() == ErrorKind::Unsupported => {
-                    self.post(first).await;
-                    continue;
-                }
                 Err(_) => drop(first),
             }
             while self.calls.try_recv().is_ok() {}
@@ -197,26 +187,6 @@ impl Link {
         tokio::select! {
             ended = write => ended,
             ended = read => ended,
-        }
-    }
-
-    /// Sends messages to a member of release 0.2 for a while.
-    async fn post(&mut self, first: Call) {
-        let (until, mut next) = (Instant::now() + OLD, Some(first));
-        while let Some(Call { member, received: Received { space, message, .. }, reply }) = next {
-            let patience =
-                self.contacts.timing.stall() + Duration::from_secs(message.len() as u64 / OLD_RATE);
-            let (path, peers) = match &*space {
-                "" => ("/peer/alive".to_owned(), self.peers.clone()),
-                _ => (format!("/peer/raft/{space}"), self.peers.clone()),
-            };
-            let message = if space.is_empty() { Vec::new() } else { message };
-            crate::support::task::spawn(async move {
-                let posted = timeout(patience, peers.post(&member, &path, message)).await;
-                let _ = reply.send(posted.unwrap_or_else(|late| Err(late.into())));
-            });
-            let later = timeout_at(until, self.calls.recv());
-            next = if Instant::now() < until { later.await.ok().flatten() } else { None };
         }
     }
 }

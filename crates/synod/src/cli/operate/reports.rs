@@ -1,6 +1,6 @@
 //! What a node reports outside of the catalogue: its readiness, its cluster, and the copies of artefacts.
 //!
-//! Members with a default are missing in the answers of older nodes, or for a machine that does not answer.
+//! Members with a default can be missing, for example for a machine that does not answer.
 
 use serde::Deserialize;
 use serde_json::Value;

@@ -54,11 +54,8 @@ pub fn patient(place: &Place) -> Result<Synod, Failure> {
 pub async fn place(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let synod = patient(place)?;
     let about = crate::cli::operate::copies::cluster(&synod).await?;
-    if about.get("placement").is_none() {
-        return Err(Failure::refused(match about.is_null() {
-            true => "this node runs alone; begin a cluster with: synod cluster init",
-            false => "the node runs an older release; upgrade all members first",
-        }));
+    if about.is_null() {
+        return Err(Failure::refused("this node runs alone; begin a cluster with: synod cluster init"));
     }
     let copies =
         matches.word("copies").and_then(|it| it.parse().ok()).or(about["placement"]["copies"].as_u64());

@@ -10,8 +10,6 @@ use serde_json::Value;
 
 /// A member that is silent, or lacks a committed entry, for this many milliseconds cannot replace another one.
 const CURRENT_MS: u64 = 2_000;
-/// Release 0.2 tells only the number of entries; a member may lack this many.
-const NEAR: u64 = 100;
 /// With more spaces than this, only those with a problem get a table.
 const TABLES_MAX: usize = 8;
 
@@ -38,10 +36,8 @@ impl Group<'_> {
     }
 
     fn is_current(&self, member: &Member) -> bool {
-        let is_recent = |ms: Option<u64>| ms.map(|ms| ms < CURRENT_MS);
-        let has = member.entries.unwrap_or(0);
-        let keeps_up = is_recent(member.lag_ms).unwrap_or(Some(has + NEAR) >= self.about.entries);
-        let follows = is_recent(member.heard_ms) == Some(true) && has > 0 && keeps_up;
+        let is_recent = |ms: Option<u64>| ms.is_some_and(|ms| ms < CURRENT_MS);
+        let follows = is_recent(member.heard_ms) && is_recent(member.lag_ms) && member.entries > Some(0);
         member.votes && (follows || self.is_leader(member))
     }
 

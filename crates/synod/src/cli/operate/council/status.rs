@@ -70,8 +70,7 @@ fn add(table: &mut Table, row: &Row, change: Option<&str>) -> Value {
     let Row { member, status, lie, .. } = row;
     let state = row.fault.as_deref().or(row.warning.as_deref()).unwrap_or("ok");
     let (index, objection) = status.as_ref().map(|it| (it.index, &it.objection)).unzip();
-    let release =
-        status.as_ref().map(|it| &*it.release.0).map(|it| if it.is_empty() { "0.3.0 or older" } else { it });
+    let release = status.as_ref().map(|it| &*it.release.0);
     let version = release.zip(row.newest()).map(|(release, newest)| format!("{release:.20} ({newest})"));
     let shown = [change, lie.as_deref(), Some(state)].into_iter().flatten().collect::<Vec<_>>().join("; ");
     let [at, version] =
