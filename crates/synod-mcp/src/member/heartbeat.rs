@@ -29,7 +29,7 @@ async fn run(member: Weak<Member>, agent: Agent, pause: Duration) {
     while member.strong_count() > 0 {
         let begun = Instant::now();
         let reported = match agent.stay(STAY).await {
-            // A pause also ends the wait, and nodes of the first release refuse it. A plain heartbeat tells whether the session has ended.
+            // A pause also ends the wait. A plain heartbeat tells whether the session has ended.
             Err(Error::Refused(_)) => agent.heartbeat().await,
             reported => reported,
         };

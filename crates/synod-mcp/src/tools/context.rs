@@ -70,9 +70,8 @@ impl Cx {
     pub(super) async fn own_queue(&self) -> Result<Option<String>, ToolError> {
         let me = self.member.agent(&self.client).await?;
         let shown = match self.query(space::Pending { agent: me.handle().into(), queues: Vec::new() }).await {
-            Err(error) if error.code == "unavailable" => return Err(error),
-            // An older node does not have this query.
-            shown => shown.unwrap_or_default(),
+            Err(error) if error.code == "not_found" => return Ok(None),
+            shown => shown?,
         };
         Ok(shown.pending.into_iter().find_map(|item| item.queue))
     }

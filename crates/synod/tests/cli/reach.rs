@@ -112,15 +112,3 @@ fn patience_ends_a_call_to_a_node_that_is_stopped() {
     assert!(said.exit == 4 && said.err.contains("has not answered") && took < BEFORE, "{took:?}: {said:?}");
     until("the node answers again", || house.run(&["kv", "get", "k"]).exit == 0);
 }
-
-#[test]
-fn a_backup_of_a_node_of_the_first_release_says_what_to_do() {
-    let (base, _heard) = stranger(concat!(
-        "HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n",
-        r#"{"code":"not_found","detail":"there is nothing at `/copy`; see /openapi.json"}"#
-    ));
-    let house = House::empty();
-    let mut backup = house.command(&["backup", "copy"]);
-    let said = Said::from(backup.env("SYNOD_URL", &base).env("SYNOD_TOKEN", "given").output().unwrap());
-    assert!(said.exit == 1 && said.err.contains("a node of 0.1.0 has no backups"), "{said:?}");
-}

@@ -33,7 +33,6 @@ import synod
 import synod.langgraph
 import synod.openai_agents
 from synod import AsyncTask, Client, Task
-from synod._meter.purse import warn_once
 from synod._transcript import formats
 from synod.pydantic_ai import Durability
 
@@ -179,27 +178,19 @@ def test_a_huge_prompt_is_cut_and_sent_in_parts(client: Client, billing: Billing
     assert shown[4] == [{"type": "blob", "modality": "image", "mime_type": "image/png"}]
 
 
-@pytest.mark.parametrize("fault", ["older node", "payload", "entries", "conversion"])
+@pytest.mark.parametrize("fault", ["payload", "entries", "conversion"])
 def test_a_task_goes_on_without_its_transcript(
     client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, fault: str
 ) -> None:
     synod.meter()
-    warn_once.cache_clear()
-    plain = Client._send
-
-    def older(own: Client, path: str, sent: Any, *more: Any) -> Any:
-        return plain(own, path, {**sent, "unknown": 1} if path == "queue/annotate" else sent, *more)
-
-    if fault == "older node":
-        monkeypatch.setattr(Client, "_send", older)
-    elif fault == "conversion":
+    if fault == "conversion":
         monkeypatch.setattr(formats, "prompt", lambda *_: 1 / 0)
     else:
         client.space.set(*("body_max_bytes", 1_024) if fault == "payload" else ("task_steps_max", 4))
     with caplog.at_level(logging.WARNING, "synod"):
         task = ran(client, lambda _: [call(str(n)).json()["choices"][0]["index"] for n in range(3)], prompts=True)
     assert (client.queue.show(task).result, caplog.text.count("incomplete")) == ([0, 0, 0], 1)
-    assert len(calls(client, task)) == {"older node": 0, "entries": 2}.get(fault, 3)
+    assert len(calls(client, task)) == (2 if fault == "entries" else 3)
 
 
 def test_only_tasks_that_call_models_write(client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch) -> None:

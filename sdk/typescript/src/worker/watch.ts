@@ -30,7 +30,6 @@ export class Watch {
   private next = 0;
   private lookAt = Date.now() + LOOK_MS;
   private known = new Set<Held>();
-  private mayLook = true;
   /** The other spaces that were named in the log; nothing once the worker has had a task. */
   private told?: Set<string>;
   private tellAt = Date.now() + 1_000;
@@ -87,7 +86,7 @@ export class Watch {
       const isLong = held.some((one) => this.known.has(one));
       this.known = new Set(held);
       this.lookAt = now + LOOK_MS;
-      if (isLong && this.mayLook) for (const one of await this.suspects(held)) due.add(one);
+      if (isLong) for (const one of await this.suspects(held)) due.add(one);
       await this.nameOtherSpaces(now).catch(() => undefined);
     }
     for (const all = [...due]; all.length;) await this.renew(all.splice(0, BATCH_MAX));
@@ -106,8 +105,7 @@ export class Watch {
       return held.filter(({ fence }) => lost.has(fence));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      // An older node. The renewals tell it, only later.
-      this.mayLook = false;
+      // The renewals tell why.
       return [];
     }
   }

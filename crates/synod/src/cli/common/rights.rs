@@ -17,7 +17,7 @@ const ADVICE: &str = "give agents their own with `synod agent token NAME`";
 /// The reply of `fleet.show`, if the space has budgets or protections.
 pub async fn limits(space: &Space) -> Result<Option<Value>, Error> {
     match ask(space, &fleet::Show {}, None).await {
-        // The space is new, or the node is older than limits.
+        // The space is new.
         Err(error) if error.is("not_found") => Ok(None),
         Err(error) => Err(error),
         Ok(shown) if shown.budgets.is_empty() && shown.protected.is_empty() => Ok(None),

@@ -140,14 +140,7 @@ impl Source for Remote {
 
     fn list(&mut self, last: bool) -> Result<List, Failure> {
         let path = if last { format!("/copy?hold={HOLD_MS}") } else { "/copy".to_owned() };
-        let text = match self.runtime.block_on(self.synod.get(&path)) {
-            Err(error) if error.is("not_found") => {
-                return Err(Failure::refused(
-                    "a node of 0.1.0 has no backups; stop it, and copy its data directory",
-                ));
-            }
-            text => text?,
-        };
+        let text = self.runtime.block_on(self.synod.get(&path))?;
         let wrong = |error| Fault::Answer(format!("cannot read the list of files ({error})"));
         Ok(List::read(&text).map_err(wrong)?)
     }

@@ -78,9 +78,8 @@ impl Fleet {
             boxes: rows(space, mail::Boxes::default(), at).await?,
             groups: rows(space, topic::Groups::default(), at).await?,
             decisions: Lists::decisions(space, at).await?,
-            // An older node has neither.
-            limits: ask(space, &fleet::Show {}, at).await.unwrap_or_default(),
-            accounts: rows(space, fleet::Spent::default(), at).await.unwrap_or_default(),
+            limits: ask(space, &fleet::Show {}, at).await?,
+            accounts: rows(space, fleet::Spent::default(), at).await?,
             now,
         })
     }

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any
 
 from .._errors import Fault, Refusal
 from .._meter.apis import Tokens
-from .._meter.purse import warn_once
 from .._replay.machine import Phase
 from .._transport.http import log
 from .._values.json import encode
@@ -136,16 +135,14 @@ class Transcript:
             except Fault as fault:  # It may be stored.
                 return self._warn(str(fault))
             except Refusal as refusal:
-                self._warn(str(refusal), is_lasting=refusal.code == "invalid")
+                self._warn(str(refusal))
             except Exception as error:
                 self._warn(f"cannot encode a call: {type(error).__name__}")
         self._is_refused = True
 
-    def _warn(self, why: str, *, is_lasting: bool = False) -> None:
-        has_warned, self._has_warned = self._has_warned, True
-        if is_lasting and not has_warned:  # An older node refuses the calls of every task.
-            warn_once(f"transcripts are incomplete: {why}")
-        elif not has_warned:
+    def _warn(self, why: str) -> None:
+        if not self._has_warned:
+            self._has_warned = True
             log.warning("the transcript of task %s is incomplete: %s", self._task.id, why)
 
     def _store(self, step: str, call: Json) -> None:

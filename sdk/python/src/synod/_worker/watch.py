@@ -42,7 +42,6 @@ class Watch:
         self._renewed: dict[Held, float] = {}
         self._wake, self._is_over = threading.Event(), False
         self._next = 0.0
-        self._may_look = True
         self._told: set[str] | None = set() if isinstance(source, Tasks) and not client._is_space_named else None
         """The other spaces that were named in the log; `None` once the worker has had a task."""
         self._told_at = time.monotonic() - ELSEWHERE + 1
@@ -92,13 +91,12 @@ class Watch:
 
     def _suspects(self, held: list[Held]) -> list[Held]:
         """Return the work whose leases the node does not know."""
-        if not held or not self._may_look:
+        if not held:
             return []
         try:
             shown = self._client.space.lost(self._client.agent_name or "", [one.fence for one in held])
         except Refusal:
-            self._may_look = False  # An older node. The renewals tell it, only later.
-            return []
+            return []  # The renewals tell why.
         lost = set(shown.lost)
         for one in held:
             if shown.stop and not one.stop and one.fence not in lost:

@@ -58,12 +58,10 @@ async fn follow(
         match (end, asker.take()) {
             (Ok(tell), _) => asker = Some(tell),
             (Err(error), Some(tell)) if error.is("complete") => drop(news.send(News::CaughtUp(tell))),
-            // An older node refuses `follow`; the stream then gets a moment instead.
-            (Err(_), Some(tell)) => drop(spawn(async move {
-                tokio::time::sleep(TICK / 4).await;
+            (Err(_), tell) => {
                 drop(tell);
-            })),
-            (Err(_), None) => tokio::time::sleep(TICK).await,
+                tokio::time::sleep(TICK).await;
+            }
         }
     }
 }

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 use synod_client::verbs::pipeline::{Stages, StagesStage};
 use synod_client::verbs::queue::{Limits, LimitsLimit, Show, Stats};
-use synod_client::{Agent, Award, Error, Fault, Job, Kept, Lease, Space, Task, Work, exact, text_of};
+use synod_client::{Agent, Award, Error, Job, Kept, Lease, Space, Task, Work, exact, text_of};
 use synod_core::json::write;
 use tokio::sync::watch;
 
@@ -160,16 +160,7 @@ impl Source {
         for (name, ms) in [("lease_ms", lease_ms), ("wait_ms", wait_ms)] {
             ask[name] = Some(ms).filter(|ms| *ms > 0).into();
         }
-        let mut reply = match agent.call(kind.machine, verb, &ask).await {
-            // A node of an earlier release does not know that field.
-            Err(error)
-                if error.is("invalid")
-                    && ask.as_object_mut().and_then(|ask| ask.remove("process")).is_some() =>
-            {
-                agent.call(kind.machine, verb, &ask).await?
-            }
-            reply => reply?,
-        };
+        let mut reply = agent.call(kind.machine, verb, &ask).await?;
         let grants = reply[list].as_array_mut().map(std::mem::take).unwrap_or_default();
         grants
             .into_iter()
@@ -289,15 +280,9 @@ impl Piece {
     }
 
     fn job(grant: Value) -> Result<Piece, Error> {
-        #[derive(Deserialize)]
-        struct Shape {
-            several: bool,
-            fan_out: bool,
-        }
         let job = Job::read(grant.clone())?;
-        let shape = Shape::deserialize(&grant).map_err(|error| Fault::Answer(error.to_string()))?;
         let piece = Piece::new(&JOB, (job.job, job.fence, job.attempt), grant);
-        Ok(Piece { has_several: shape.several, fans_out: shape.fan_out, ..piece })
+        Ok(Piece { has_several: job.several, fans_out: job.fan_out, ..piece })
     }
 
     /// The work of an award.
