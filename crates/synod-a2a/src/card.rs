@@ -3,7 +3,7 @@
 use crate::version::Version;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use synod_client::verbs::queue::full::ExposeReply;
+use synod_client::verbs::queue::ExposeReply;
 
 /// The path of a card below the address of its agent.
 pub const PATH: &str = ".well-known/agent-card.json";

@@ -213,8 +213,11 @@ impl Exchange {
         if self.brief(id).await?.has_ended() {
             return Err(RpcError::not_cancelable());
         }
-        let cancel =
-            queue::Cancel { tasks: vec![id.task], reason: Some("by its caller".into()), replaced_by: None };
+        let cancel = queue::Cancel {
+            tasks: vec![id.task],
+            reason: Some("by its caller".into()),
+            ..Default::default()
+        };
         if self.space.send(&cancel).await?.tasks.is_empty() {
             return Err(RpcError::not_cancelable());
         }

@@ -27,8 +27,6 @@ use serde_json::Value;
 
 pub use auction::{AskReply as Asked, AttendAsk as Call, AttendAward as Award, AttendReply as Attended};
 
-impl Copy for Asked {}
-
 /// The terms of a call for bids. By default every agent may bid for the space's default time, and the lowest cost wins.
 #[derive(Clone, Debug, Default)]
 pub struct Terms {
@@ -94,7 +92,8 @@ impl Auctions<'_> {
         let Offer { cost, time_ms, attributes, note, valid_ms, session } = offer.clone();
         let attributes =
             attributes.into_iter().map(|(name, value)| auction::BidAttribute { name, value }).collect();
-        let bid = auction::Bid { auction, cost, time_ms, attributes, note, valid_ms, session };
+        let bid =
+            auction::Bid { auction, cost, time_ms, attributes, note, valid_ms, session, exact_cost: None };
         Ok(self.space.send(&bid).await?.bid)
     }
 

@@ -94,7 +94,7 @@ impl Blobs<'_> {
         loop {
             let Some(mut upload) = self.start(Some((&blob, size)), about).await? else {
                 progress(size, size);
-                return Ok(Stored { blob, size, fresh: false });
+                return Ok(Stored { blob, size, ..Default::default() });
             };
             let mut at = upload.offset;
             source.seek(SeekFrom::Start(at)).map_err(unreadable)?;

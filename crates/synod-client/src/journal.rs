@@ -14,8 +14,6 @@ pub use journal::{
     ReadReply as Page,
 };
 
-impl Copy for Appended {}
-
 /// What an append expects of its journal. If it does not hold, the append is refused as `conflict`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Expect {

@@ -25,6 +25,11 @@
 //! # }
 //! ```
 //!
+//! # Structs may grow
+//!
+//! A later release may add fields to any struct of commands, replies or options.
+//! Build them with `..Default::default()`, and match them with `..`.
+//!
 //! # Retries
 //!
 //! Every call is safe to retry, and the client retries it.

@@ -8,8 +8,6 @@ use serde_json::Value;
 
 pub use mail::{NackReply as Nacked, ReceiveMessage as Message, SendReply as Sent};
 
-impl Copy for Sent {}
-
 options! {
     /// Optional fields of a message.
     Letter of mail::Send {

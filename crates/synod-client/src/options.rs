@@ -1,7 +1,6 @@
 //! Optional arguments of methods.
 //!
-//! Programs may name every field of these structs, so a new field would break their build.
-//! New fields of a command are therefore only in its struct in [`verbs`](crate::verbs).
+//! These structs have the usual fields of a command; its struct in [`verbs`](crate::verbs) has all of them.
 
 use crate::verbs::some;
 

@@ -9,8 +9,6 @@ use serde_json::Value;
 
 pub use queue::{ClaimTask as Task, ExtendReply as Extended, FailReply as Failed, PushReply as Pushed};
 
-impl Copy for Extended {}
-
 options! {
     /// Optional fields of a task.
     Push of queue::Push {
@@ -53,7 +51,14 @@ impl Queues<'_> {
     /// Claims tasks. The result is empty when there was none in time.
     pub async fn claim(&self, queue: &str, claim: Claim) -> Result<Vec<Task>, Error> {
         let (max, lease_ms, wait_ms) = claim.numbers();
-        let claim = queue::Claim { queue: queue.into(), max, lease_ms, wait_ms, session: claim.session };
+        let claim = queue::Claim {
+            queue: queue.into(),
+            max,
+            lease_ms,
+            wait_ms,
+            session: claim.session,
+            process: None,
+        };
         Ok(self.space.send(&claim).await?.tasks)
     }
 
@@ -66,7 +71,7 @@ impl Queues<'_> {
     /// Cancels a task.
     pub async fn cancel(&self, task: u64, reason: &str) -> Result<(), Error> {
         self.space
-            .tell(&queue::Cancel { tasks: vec![task], reason: Some(reason.into()), replaced_by: None })
+            .tell(&queue::Cancel { tasks: vec![task], reason: Some(reason.into()), ..Default::default() })
             .await
     }
 }

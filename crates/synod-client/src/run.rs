@@ -18,7 +18,7 @@ mod waits;
 
 use crate::error::Error;
 use crate::space::Space;
-use crate::verbs::queue::full::{self as queue, EmitChunk, StepsStep};
+use crate::verbs::queue::{self, EmitChunk, StepsStep};
 pub use drive::{Ran, RunOptions};
 use machine::{Call, Replay};
 pub use reserve::{Reservation, dollars};

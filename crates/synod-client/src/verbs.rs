@@ -15,7 +15,7 @@
 //! # }
 //! ```
 //!
-//! A struct keeps the fields with which it was released. Newer fields are in its namesake in a module such as [`queue::full`].
+//! A later release may add fields to any struct: build it with `..Default::default()`, and match it with `..`.
 //! Fields that are `None`, false or an empty list are not sent.
 //! To send bytes that are not JSON, use [`Space::call`](crate::Space::call) with `body_base64`.
 
@@ -201,7 +201,7 @@ macro_rules! record {
     };
 }
 
-/// Declares a struct for something that a node leases to an agent: some typed members, the whole object, and its payloads.
+/// Declares a struct for something that a node leases to an agent: its typed members, the whole object, and its payloads.
 macro_rules! handed {
     ($about:literal $name:ident $whole:ident
         { $($field:ident $($word:literal)?: $kind:ty $(| $or:ident)? = $doc:literal,)* }
@@ -437,7 +437,7 @@ mod tests {
         let kv::GetReply { value, revision, until, .. } = read(found.unwrap()).unwrap();
         assert_eq!((value.as_f64(), &*value.text(), revision, until), (Some(1.1), "1.10", 7, None));
         assert_eq!(synod_values::json::write(&value.write().unwrap()), "1.10");
-        let claimed = r#"{"tasks":[{"task":7,"fence":9,"attempt":1,"until":0,"body":1.10}]}"#;
+        let claimed = r#"{"tasks":[{"task":7,"fence":9,"attempt":1,"until":0,"priority":0,"body":1.10}]}"#;
         let claimed: queue::ClaimReply = read(synod_values::json::read(claimed).unwrap()).unwrap();
         assert_eq!((claimed.tasks[0].fence, claimed.tasks[0].body_text().as_deref()), (9, Some("1.10")));
     }

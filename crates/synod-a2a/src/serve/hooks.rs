@@ -52,7 +52,7 @@ impl Exchange {
     pub(super) async fn notify(&self, hook: &Hook, task: Option<u64>) -> Result<String, RpcError> {
         let secret = task.and_then(|_| serde_json::to_string(&hook.secret).ok());
         let (endpoint, id) = (hook.url.clone(), hook.id.clone());
-        match self.space.send(&queue::full::Notify { endpoint, task, add: id.is_none(), id, secret }).await {
+        match self.space.send(&queue::Notify { endpoint, task, add: id.is_none(), id, secret }).await {
             Err(error) if error.is("unsupported") => Err(RpcError::no_push()),
             outcome => Ok(outcome?.hooks.pop().unwrap_or_default().id),
         }
@@ -100,14 +100,7 @@ impl Exchange {
         let (task, id) = self.hook_named(params).await?;
         let id = Some(required(id, "the id of the configuration")?);
         if !task.is_past {
-            self.space
-                .send(&queue::Notify {
-                    endpoint: String::new(),
-                    task: Some(task.id().task),
-                    id,
-                    secret: None,
-                })
-                .await?;
+            self.space.send(&queue::Notify { task: Some(task.id().task), id, ..Default::default() }).await?;
         }
         Ok(self.version.pick(json!({}), Value::Null))
     }

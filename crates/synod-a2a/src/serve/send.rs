@@ -129,7 +129,7 @@ impl Exchange {
         if types.is_empty() {
             return Ok(());
         }
-        let cards = queue::full::Cards { queue: Some(self.queue.clone()), ..Default::default() };
+        let cards = queue::Cards { queue: Some(self.queue.clone()), ..Default::default() };
         let modes = self.space.send(&cards).await?.cards.pop().unwrap_or_default().input_modes;
         match types.into_iter().find(|own| !modes.is_empty() && !part::is_among(own, &modes)) {
             Some(own) => Err(RpcError::content_type(format!(

@@ -19,7 +19,7 @@ use hyper::{Response, StatusCode};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use synod_a2a::{Held, Host, Later, Reply, Request, RpcError, Version, card};
-use synod_client::verbs::{Field, queue::full as verbs};
+use synod_client::verbs::{Field, queue as verbs};
 use synod_client::{Error, Trace};
 use synod_core::machines::queue::{ListCards, Query};
 use synod_node::node::Handle;

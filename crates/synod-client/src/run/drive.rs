@@ -8,7 +8,7 @@ use crate::error::{Error, missing};
 use crate::events::Events;
 use crate::subscription::Subscription;
 use crate::verbs::handles::Queues;
-use crate::verbs::queue::full::{self as queue, OutputRecord, StepsStep};
+use crate::verbs::queue::{self, OutputRecord, StepsStep};
 use crate::verbs::{Field, fleet};
 use serde::Serialize;
 use std::sync::Arc;
@@ -145,19 +145,13 @@ impl Queues<'_> {
 
     /// Follows the output of a task from its beginning. The last record has its final state; after it, `next` fails with the code `ended`.
     pub fn follow(&self, task: u64) -> Subscription<OutputRecord> {
-        Subscription {
-            events: self.output_of(task),
-            read: |record| OutputRecord::read(record).map_err(missing),
-        }
-    }
-
-    /// The same with the `stall` of each state: why the task waits, and the open questions of its tree.
-    pub fn follow_full(&self, task: u64) -> Subscription<queue::OutputRecord> {
-        Subscription { events: self.output_of(task), read: |record| Field::read(record).map_err(missing) }
-    }
-
-    fn output_of(&self, task: u64) -> Events {
-        Events::new(self.space, "queue/subscribe", &[("task", &*task.to_string()), ("from", "start")], None)
+        let events = Events::new(
+            self.space,
+            "queue/subscribe",
+            &[("task", &*task.to_string()), ("from", "start")],
+            None,
+        );
+        Subscription { events, read: |record| OutputRecord::read(record).map_err(missing) }
     }
 }
 

@@ -8,7 +8,7 @@
 use super::machine::{Call, Key};
 use super::{Failure, INSIDE, Run, StepOptions};
 use crate::steps;
-use crate::verbs::queue::full::{StepsStep, SuspendWait};
+use crate::verbs::queue::{StepsStep, SuspendWait};
 use std::future::ready;
 use std::time::{Duration, Instant};
 

@@ -9,7 +9,7 @@
 use super::machine::Call;
 use super::{Failure, Run, State};
 use crate::doubts;
-use crate::verbs::queue::full::{Step, StepsStep};
+use crate::verbs::queue::{Step, StepsStep};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 use std::panic::Location;

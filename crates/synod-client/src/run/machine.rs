@@ -7,7 +7,7 @@
 
 use super::loops::{Miss, Misses, Repeat, Site};
 use super::shifts::{Shift, Shifts};
-use crate::verbs::queue::full::{StepsStep, SuspendWait};
+use crate::verbs::queue::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
 

@@ -17,7 +17,7 @@
 //! - A loop behind the repeated steps has grown: after the last record of its name, a further step reads its key.
 
 use super::machine::{Call, Key};
-use crate::verbs::queue::full::StepsStep;
+use crate::verbs::queue::StepsStep;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use synod_values::steps;
 

@@ -4,10 +4,10 @@ use super::loops::{Missed, Repeat, Unfinished};
 use super::machine::{Call, Key, PAUSE, Phase};
 use super::{Failure, INSIDE, Run, State};
 use crate::doubts;
-use crate::error::Error;
+use crate::error::{Error, missing};
 use crate::space::Space;
 use crate::step_keys::StepKey;
-use crate::verbs::queue::full::{self as queue, EmitChunk, FinishUsage, StepsStep, SuspendWait};
+use crate::verbs::queue::{self, EmitChunk, FinishUsage, StepsStep, SuspendWait};
 use crate::verbs::{Verb, space};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -426,10 +426,7 @@ impl RunningStep {
 impl Space {
     /// The identity of the space, from which the keys of steps are made.
     pub async fn identity(&self) -> Result<String, Error> {
-        match self.send(&space::full::Me::default()).await?.space_id {
-            Some(id) => Ok(id),
-            None => Ok(self.send(&space::Show::default()).await?.id),
-        }
+        self.send(&space::Me {}).await?.space_id.ok_or_else(|| missing("space_id"))
     }
 
     /// The key for outside services of a step that is inside of no other. `restarts` is that of the claim.

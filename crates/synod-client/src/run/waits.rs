@@ -1,8 +1,7 @@
 //! Children, waits and races; and recorded times, random numbers and versions.
 
 use super::{Failure, Run, StepOptions};
-use crate::verbs::queue::full::{self as queue, StepsStep, SuspendWait};
-use crate::verbs::{Field, Verb};
+use crate::verbs::queue::{self, StepsStep, SuspendWait};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::future::{poll_fn, ready};
@@ -20,27 +19,13 @@ impl Run {
     pub fn spawn(&self, queue: &str, body: &Value) -> impl Future<Output = Result<u64, Failure>> + use<> {
         self.spawn_with(
             queue,
-            crate::verbs::queue::Push { queue: queue.into(), body: Some(body.clone()), ..Default::default() },
+            queue::Push { queue: queue.into(), body: Some(body.clone()), ..Default::default() },
         )
     }
 
     /// The same with a name for the step, and all fields of a push.
     #[track_caller]
     pub fn spawn_with(
-        &self,
-        name: &str,
-        push: crate::verbs::queue::Push,
-    ) -> impl Future<Output = Result<u64, Failure>> + use<> {
-        // An explicit null would get lost on the way through JSON.
-        self.spawn_full(
-            name,
-            queue::Push { body: push.body.clone(), ..Field::read(push.json()).unwrap_or_default() },
-        )
-    }
-
-    /// The same with the newer fields of a push, such as `exclusive`.
-    #[track_caller]
-    pub fn spawn_full(
         &self,
         name: &str,
         push: queue::Push,

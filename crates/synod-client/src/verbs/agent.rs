@@ -6,9 +6,6 @@ mod records;
 use super::*;
 pub use records::*;
 
-#[path = "full/agent.rs"]
-pub mod full;
-
 verb! { "Join as an agent and open a session. Join once at the start, then send the returned `handle` with every call (header `Synod-Agent`, or `?as=`). Any call keeps the session alive."
 "agent" "join" Join -> JoinReply {
     name: Option<String> = "Name of the agent. Default: the name that the request is sent as, or else a generated one.",
@@ -44,6 +41,7 @@ verb! { "Report whether this agent sleeps, and why. For programs that start an a
 "agent" "report" Report -> ReportReply {
     why: String = "Why it sleeps, or why it was started.",
     asleep: bool = "Whether it sleeps.",
+    blocked: bool = "The agent cannot be started, for example because of a budget or failing turns.",
 } }
 
 verb! { "Show an agent: state, capabilities, sessions. Show one agent: whether it is present, and what it can do."
@@ -71,11 +69,11 @@ list() -> ListReply = send List { ..Default::default() };
 }
 
 replayed! {
-    "join" full::Join,
-    "leave" full::Leave,
-    "heartbeat" full::Heartbeat,
-    "endpoint" full::Endpoint,
-    "report" full::Report,
-    "show" full::Show,
-    "list" full::List,
+    "join" Join,
+    "leave" Leave,
+    "heartbeat" Heartbeat,
+    "endpoint" Endpoint,
+    "report" Report,
+    "show" Show,
+    "list" List,
 }

@@ -6,9 +6,6 @@ mod records;
 use super::*;
 pub use records::*;
 
-#[path = "full/auction.rs"]
-pub mod full;
-
 verb! { "Open an auction: call for bids on a task. Open an auction for a task: agents bid, and the best bid wins at `reply_by`; then wait for the result with auction.show."
 "auction" "ask" Ask -> AskReply {
     market: String = "The market, such as `translations`. Rights and lists refer to it. It is created with its first auction.",
@@ -40,6 +37,7 @@ verb! { "Bid in an auction. Bid your cost for an auctioned task. A bid is bindin
     note: Option<String> = "A remark in words.",
     valid_ms: Option<u64> = "How long the bid is binding. Default: until the auction ends.",
     session: bool = "Tie the bid and the award to this session: both end with it. Needs a joined agent.",
+    exact_cost: Option<String> = "The cost with up to six decimals, by which the bid ranks.",
 } }
 
 verb! { "Decline to bid in an auction. Decline an auction that you will not bid in, so that it can close earlier."
@@ -166,20 +164,20 @@ why(auction: u64) -> WhyReply = send Why { auction };
 }
 
 replayed! {
-    "ask" full::Ask,
-    "bid" full::Bid,
-    "decline" full::Decline,
-    "not_understood" full::NotUnderstood,
-    "attend" full::Attend,
-    "review" full::Review,
-    "award" full::Award,
-    "iterate" full::Iterate,
-    "extend" full::Extend,
-    "done" full::Done,
-    "fail" full::Fail,
-    "cancel" full::Cancel,
-    "show" full::Show,
-    "list" full::List,
-    "bids" full::Bids,
-    "why" full::Why,
+    "ask" Ask,
+    "bid" Bid,
+    "decline" Decline,
+    "not_understood" NotUnderstood,
+    "attend" Attend,
+    "review" Review,
+    "award" Award,
+    "iterate" Iterate,
+    "extend" Extend,
+    "done" Done,
+    "fail" Fail,
+    "cancel" Cancel,
+    "show" Show,
+    "list" List,
+    "bids" Bids,
+    "why" Why,
 }

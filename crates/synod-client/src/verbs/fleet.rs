@@ -6,9 +6,6 @@ mod records;
 use super::*;
 pub use records::*;
 
-#[path = "full/fleet.rs"]
-pub mod full;
-
 verb! { "Pause the space, or one queue, agent or credential: it gets no new work, and its leased work is taken back. For people, and for an agent that wants to stop itself. Only the one who paused, or an admin, can resume."
 "fleet" "pause" Pause -> PauseReply {
     queue: Option<String> = "Pause only this queue.",
@@ -34,6 +31,8 @@ verb! { "Set a spending limit. Once it is reached, no more work under this budge
     seconds: Option<u64> = "Time of computers or people, in seconds.",
     calls: Option<u64> = "Calls of tools or other services.",
     daily: bool = "Apply the limit per day, from midnight UTC, instead of in total.",
+    monthly: bool = "Apply the limit per calendar month, in UTC.",
+    unattended: bool = "For tasks and accounts: cancel a run that needs more, instead of asking a person. This applies until the budget is removed.",
 } }
 
 verb! { "Require a person's approval for a command: each request is held until a person approves it. For admins: let people decide about dangerous commands."
@@ -127,15 +126,15 @@ spent() -> SpentReply = send Spent { ..Default::default() };
 }
 
 replayed! {
-    "pause" full::Pause,
-    "resume" full::Resume,
-    "budget" full::Budget,
-    "protect" full::Protect,
-    "unprotect" full::Unprotect,
-    "alert" full::Alert,
-    "spend" full::Spend,
-    "reserve" full::Reserve,
-    "settle" full::Settle,
-    "show" full::Show,
-    "spent" full::Spent,
+    "pause" Pause,
+    "resume" Resume,
+    "budget" Budget,
+    "protect" Protect,
+    "unprotect" Unprotect,
+    "alert" Alert,
+    "spend" Spend,
+    "reserve" Reserve,
+    "settle" Settle,
+    "show" Show,
+    "spent" Spent,
 }

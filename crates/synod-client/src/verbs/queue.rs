@@ -6,9 +6,6 @@ mod records;
 use super::*;
 pub use records::*;
 
-#[path = "full/queue.rs"]
-pub mod full;
-
 verb! { "Add a task to a queue. Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
 "queue" "push" Push -> PushReply {
     queue: String = "The queue's name.",
@@ -29,6 +26,18 @@ verb! { "Add a task to a queue. Use it to hand work to another agent; set `uniqu
     occurrence: Option<u64> = "The child's position among the children with this name, from 1. Default 1.",
     fence: Option<u64> = "With `step`: the fence that came with the claim of the parent.",
     context: Option<String> = "Make the task a call of an exposed queue, in this conversation. The task can then ask you questions. Your calls in a conversation run one at a time.",
+    exclusive: Option<String> = "Exclusive key: tasks with the same key run one at a time, in push order. A task holds the key until it ends. A key applies across all queues.",
+    unique_for_ms: Option<u64> = "Keep the unique key for this many milliseconds after the task has ended.",
+    deadline_ms: Option<u64> = "Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Time spent waiting counts.",
+    signal_name: Option<String> = "Also send the signal with this name: to the new task, or to the existing task with the unique key.",
+    signal_body: Option<Value> = "The content of the signal: any JSON.",
+    inside: Option<String> = "With `step`: the path of the enclosing step, such as `agent#1/tool#2`.",
+    seen: Option<u64> = "With `step`: the highest `order` that the program had seen when it made this call. Default: all so far.",
+    input: Option<u64> = "With `step`: a checksum of the call's input, which `steps` returns.",
+    budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. Enclosing budgets apply too.",
+    account: Option<String> = "The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.",
+    unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
+    labels: Vec<String> = "Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.",
 } }
 
 verb! { "Add several tasks to a queue, all or none. Use it instead of many single pushes."
@@ -44,6 +53,7 @@ verb! { "Claim tasks from a queue, and wait for one if there are none. Use it to
     lease_ms: Option<u64> = "Duration of the lease in milliseconds. Default: the setting `lease_ms`.",
     wait_ms: Option<u64> = "How long to wait when no task is ready, in milliseconds. Default: do not wait.",
     session: bool = "Bind the leases to your session: they last as long as it does, and each of its calls renews them. Requires a joined agent.",
+    process: Option<u64> = "The number that your process sends with `attend`. The leases end soon after the process dies. A cancelled task keeps its exclusive keys until you call `release_all`, for at most 30 s.",
 } }
 
 verb! { "Extend the lease of a task that you hold. Call it before the lease ends when the work takes longer."
@@ -67,6 +77,7 @@ verb! { "Finish a task that you hold. Use it when the work is done; `stale` mean
     then_claim: Option<u64> = "Also claim up to this many next tasks from the same queue.",
     lease_ms: Option<u64> = "Duration of the new leases in milliseconds. Default: the duration of the finished task's lease.",
     usage: Option<FinishUsage> = "What the task has used since the last report, such as `{\"tokens\":1200,\"cost\":3500}`.",
+    restart_unread: bool = "Restart the task instead if it has an unread signal. Only signal names that it has waited for count.",
 } }
 
 verb! { "Finish several tasks that you hold. Use it to return many results in one step."
@@ -82,6 +93,11 @@ verb! { "Report that an attempt failed. Use it when you cannot do the task; it i
     fatal: bool = "Do not try again: the task is dead at once.",
     retry_ms: Option<u64> = "Delay before the next attempt, in milliseconds. Default: the task's backoff.",
     usage: Option<FinishUsage> = "What the attempt has used since the last report.",
+    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
+    strict: bool = "Do not reopen a failure that the program has acted on.",
+    outage: bool = "A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.",
+    discard: Vec<u64> = "The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again.",
+    reject: bool = "Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`.",
 } }
 
 verb! { "Release a task that you hold; the attempt does not count. Use it when you will not work on the task; another worker can claim it at once."
@@ -112,6 +128,8 @@ verb! { "Park a task that you hold until a person answers a question. Use it whe
     step: bool = "Record the answer as a step.",
     digest: Option<String> = "Any short text to keep with that step.",
     to: Option<String> = "Who is asked. Default: a person.",
+    details: Option<Value> = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Option<Value> = "The JSON Schema of the answer. An answer that does not fit is refused.",
 } }
 
 verb! { "Answer the question about a parked task. Requires an admin, a principal granted `answers`, or the caller that is asked; the agent that asked cannot answer. For people only: an agent must not answer a question that was put to a person."
@@ -119,6 +137,8 @@ verb! { "Answer the question about a parked task. Requires an admin, a principal
     task: u64 = "The task's number.",
     answer: Value = "The answer: any JSON.",
     choice: Option<u64> = "The number of the chosen suggestion, from 1. The node fills it in if the answer equals a suggestion.",
+    question_id: Option<u64> = "The `question_id` of the task. The answer is refused if that question is no longer open.",
+    message_id: Option<String> = "The id of the answer in the history of a call.",
 } }
 
 verb! { "Cancel tasks, including leased tasks. Use it when work is no longer needed; the holder of a cancelled task gets `stale`."
@@ -126,6 +146,8 @@ verb! { "Cancel tasks, including leased tasks. Use it when work is no longer nee
     tasks: Vec<u64> = "The tasks.",
     reason: Option<String> = "Why, in one sentence.",
     replaced_by: Option<u64> = "A replacement task: dependents of the cancelled tasks wait for it instead.",
+    force: bool = "Give the tasks no grace period to compensate.",
+    selected_by: Option<String> = "The label or queue by which the tasks were selected. Only a retry by the same filter takes them up again.",
 } }
 
 verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts."
@@ -133,6 +155,12 @@ verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is 
     tasks: Vec<u64> = "The tasks.",
     from: Option<String> = "Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.",
     occurrence: Option<u64> = "The step's position among the steps with this name, from 1. Default 1.",
+    inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
+    force: bool = "Go on although the task, its parent or a descendant may have compensated.",
+    children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.",
+    again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
+    keep: bool = "Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.",
+    selected_by: Option<String> = "The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.",
 } }
 
 verb! { "Pause a queue: no task can be claimed until `resume`. Use it to stop new claims; tasks that are leased can still be finished."
@@ -166,6 +194,8 @@ verb! { "Limit the rate of claims or of paid calls, for a queue or a rate key, a
     per_ms: Option<u64> = "The time window of the limit, in milliseconds. Default: a minute.",
     key: bool = "The name is a rate key, not a queue. For paid calls, models and providers are rate keys too.",
     hold_ms: Option<u64> = "Block all claims for this long; 0 lifts the block.",
+    requests: Option<u64> = "Maximum number of calls that get a hold in any span of `per_ms`; 0 removes the limit. Default: as before.",
+    tokens: Option<u64> = "Maximum number of tokens of paid calls in any span of `per_ms`; 0 removes the limit. Default: as before.",
 } }
 
 verb! { "Release a task that hit a provider's rate limit. This pauses the task's rate key, or its queue if it has none. The attempt does not count. Use it after status 429, with the time of `Retry-After`."
@@ -174,6 +204,7 @@ verb! { "Release a task that hit a provider's rate limit. This pauses the task's
     fence: u64 = "The fence that came with the claim.",
     for_ms: u64 = "How long no such task can be claimed, in milliseconds.",
     reason: Option<String> = "Why, in one sentence.",
+    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
 } }
 
 verb! { "Record the result or failure of a step of a task that you hold, and extend its lease. Use it after work that a later attempt should not repeat."
@@ -186,6 +217,20 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     usage: Option<FinishUsage> = "The step's usage. Ignored if the step is recorded already.",
     digest: Option<String> = "A digest of its input, by which a later attempt can notice a change.",
     took_ms: Option<u64> = "How long it took, in milliseconds.",
+    inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
+    seen: Option<u64> = "The highest `order` that the program had seen when it made this call. Default: all so far.",
+    input: Option<u64> = "A checksum of the call's input, which `steps` returns.",
+    form: Option<String> = "How the result is encoded, unless it is the value itself.",
+    failed: bool = "The step has failed, and `result` describes the error. A later record replaces the failure.",
+    causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
+    retry_ms: Option<u64> = "With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.",
+    last: bool = "With `failed`: its retries are used up, so only `retry` reopens it.",
+    strict: bool = "Do not reopen a failure that the program has acted on.",
+    release: Option<u64> = "Also release the exclusive key that the task holds with this fence.",
+    settled: Option<FinishUsage> = "Usage that the step's calls have already settled. It is shown with the step, and not counted again.",
+    discard: Vec<u64> = "With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.",
+    in_doubt: bool = "With `failed`: it may have had its effect, for example because only its answer was lost.",
+    keyed: bool = "Without `failed`: it has used its idempotency key.",
 } }
 
 verb! { "Suspend a task that you hold while it sleeps, or waits for a signal or for its children. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."
@@ -193,6 +238,8 @@ verb! { "Suspend a task that you hold while it sleeps, or waits for a signal or 
     task: u64 = "The task's number.",
     fence: u64 = "The fence that came with the claim.",
     waits: Vec<SuspendWait> = "The task is ready again when the first of them ends.",
+    ordered: bool = "End the waits in the order in which they became due. A wait that takes a signal or a key never ends together with another wait.",
+    stay: bool = "Keep the lease even if no wait has ended; use this while other steps still run.",
 } }
 
 verb! { "Send a signal to a task. It is kept until the task waits for it. Use it to pass something to a task that has begun."
@@ -217,6 +264,8 @@ verb! { "Expose a queue as an agent that others can call over A2A. Use it to off
     tags: Vec<String> = "Keywords for its skill.",
     examples: Vec<String> = "Messages that it understands.",
     access: Option<String> = "Who may read the card. Default: `private`. A call always needs a token.",
+    input_modes: Vec<String> = "The media types that it reads, such as `application/pdf` or `image/*`. Default: text and JSON.",
+    output_modes: Vec<String> = "The media types that it returns. Default: text and JSON.",
 } }
 
 verb! { "Remove the card of a queue, and refuse new calls. Existing calls continue. Use it when a queue should take no more calls."
@@ -230,6 +279,7 @@ verb! { "Set a webhook that receives updates about a call that you made. Use it 
     task: Option<u64> = "The number of your call. Without it, the URL and the limits are only checked.",
     id: Option<String> = "The name of the webhook in this call; it replaces a webhook of the same name. Default: `default`.",
     secret: Option<String> = "A JSON object with `token` and `authorization` for the headers of notifications, and the `version` of A2A.",
+    add: bool = "If a webhook of this name has another URL, keep it, and give the new webhook another name.",
 } }
 
 verb! { "Restart a task that you hold, and discard its steps, children and output. It keeps its number, unread signals, exclusive key and budget. Use it in an endless loop, with the state as the body, so that its steps do not pile up."
@@ -271,6 +321,14 @@ verb! { "List tasks by queue, state and holder. Use it to see which work is open
     newest: bool = "Begin with the newest task; `after` then continues with lower numbers.",
     runs: bool = "Only the first task of each run: tasks without a parent.",
     text: Option<String> = "Only tasks with this text in their queue, trace, unique key, labels, body, result or the name of a step. Case does not matter.",
+    label: Option<String> = "Only tasks with this label. `account=NAME` selects the tasks of an account.",
+    since: Option<u64> = "Only tasks that were pushed at this time or later, in milliseconds since 1970.",
+    until: Option<u64> = "Only tasks that were pushed before this time, in milliseconds since 1970.",
+    exclusive: Option<String> = "Only tasks that were pushed with this exclusive key: the turns of a conversation.",
+    cost_min: Option<u64> = "Only tasks that have cost at least this much with their children, in thousandths of a cent.",
+    failed: bool = "Only tasks that are dead, or that have a failed attempt and have not ended.",
+    brief: bool = "Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.",
+    compensations: bool = "Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.",
 } }
 
 verb! { "Count the tasks of a queue by state. Use it to see how long a queue is."
@@ -311,6 +369,12 @@ verb! { "List the steps of a task with their results, or its transcript. Use it 
     brief: bool = "Leave out the results, or the messages of a transcript.",
     after: Option<u64> = "Only numbers above this one: the `next` of the previous page.",
     limit: Option<u64> = "Maximum number of results. Default 100.",
+    all: bool = "Also list failed and nested steps, with all that a replay needs.",
+    inside: Option<String> = "Only steps directly inside of the step with this path.",
+    since: Option<u64> = "Only steps whose `order` is higher.",
+    news: Option<u64> = "A number that `suspend` returned. Instead of listing steps, report whether a wait may have become due since then.",
+    wait_ms: Option<u64> = "With `news`: how long to wait for a change. Default: do not wait.",
+    transcript: bool = "List its calls of models and tools, and their messages, instead of its steps.",
 } }
 
 verb! { "Read the output of a task, with changes of its state and its progress note. Use it to follow a task; send `next` as `from` until `ended` is set."
@@ -390,7 +454,7 @@ throttle(task: u64, fence: u64, for_ms: u64) -> LimitReply = send Throttle { tas
 "Record the result or failure of a step of a task that you hold, and extend its lease."
 step(task: u64, fence: u64, name: &str) -> StepReply = send Step { task, fence, name: name.into(), ..Default::default() };
 "Suspend a task that you hold while it sleeps, or waits for a signal or for its children. The attempt does not count."
-suspend(task: u64, fence: u64, waits: &[SuspendWait]) -> SuspendReply = send Suspend { task, fence, waits: waits.to_vec() };
+suspend(task: u64, fence: u64, waits: &[SuspendWait]) -> SuspendReply = send Suspend { task, fence, waits: waits.to_vec(), ..Default::default() };
 "Send a signal to a task. It is kept until the task waits for it."
 signal(task: u64, name: &str) -> ReleaseReply = send Signal { task, name: name.into(), ..Default::default() };
 "Append output to a task that you hold, and extend its lease."
@@ -434,47 +498,47 @@ calls(queue: &str) -> CallsReply = send Calls { queue: queue.into(), ..Default::
 }
 
 replayed! {
-    "push" full::Push,
-    "push_all" full::PushAll,
-    "claim" full::Claim,
-    "extend" full::Extend,
-    "extend_all" full::ExtendAll,
-    "finish" full::Finish,
-    "finish_all" full::FinishAll,
-    "fail" full::Fail,
-    "release" full::Release,
-    "release_all" full::ReleaseAll,
-    "progress" full::Progress,
-    "park" full::Park,
-    "answer" full::Answer,
-    "cancel" full::Cancel,
-    "retry" full::Retry,
-    "pause" full::Pause,
-    "resume" full::Resume,
-    "purge" full::Purge,
-    "continue" full::Continue,
-    "limit" full::Limit,
-    "throttle" full::Throttle,
-    "step" full::Step,
-    "suspend" full::Suspend,
-    "signal" full::Signal,
-    "emit" full::Emit,
-    "expose" full::Expose,
-    "unexpose" full::Unexpose,
-    "notify" full::Notify,
-    "restart" full::Restart,
-    "annotate" full::Annotate,
-    "attend" full::Attend,
-    "show" full::Show,
-    "list" full::List,
-    "stats" full::Stats,
-    "queues" full::Queues,
-    "why" full::Why,
-    "await" full::Await,
-    "limits" full::Limits,
-    "steps" full::Steps,
-    "output" full::Output,
-    "tree" full::Tree,
-    "cards" full::Cards,
-    "calls" full::Calls,
+    "push" Push,
+    "push_all" PushAll,
+    "claim" Claim,
+    "extend" Extend,
+    "extend_all" ExtendAll,
+    "finish" Finish,
+    "finish_all" FinishAll,
+    "fail" Fail,
+    "release" Release,
+    "release_all" ReleaseAll,
+    "progress" Progress,
+    "park" Park,
+    "answer" Answer,
+    "cancel" Cancel,
+    "retry" Retry,
+    "pause" Pause,
+    "resume" Resume,
+    "purge" Purge,
+    "continue" Continue,
+    "limit" Limit,
+    "throttle" Throttle,
+    "step" Step,
+    "suspend" Suspend,
+    "signal" Signal,
+    "emit" Emit,
+    "expose" Expose,
+    "unexpose" Unexpose,
+    "notify" Notify,
+    "restart" Restart,
+    "annotate" Annotate,
+    "attend" Attend,
+    "show" Show,
+    "list" List,
+    "stats" Stats,
+    "queues" Queues,
+    "why" Why,
+    "await" Await,
+    "limits" Limits,
+    "steps" Steps,
+    "output" Output,
+    "tree" Tree,
+    "cards" Cards,
+    "calls" Calls,
 }

@@ -6,9 +6,6 @@ mod records;
 use super::*;
 pub use records::*;
 
-#[path = "full/space.rs"]
-pub mod full;
-
 verb! { "Carry out several commands as one transaction, all or nothing. Use it when changes must take effect together, such as finishing a task and pushing the next."
 "space" "txn" Txn -> TxnReply {
     commands: Vec<Value> = "The commands, in order; the first refusal undoes all of them.",
@@ -53,6 +50,7 @@ verb! { "Erase payloads of a request permanently. The command line's `synod reda
     index: u64 = "Index of the request that carried them.",
     ordinals: Vec<u64> = "Numbers of the payloads in that request, from 0. If left out: all of them.",
     reason: String = "Why, for the event log. The reason is kept permanently, so it must not repeat erased content.",
+    more: Vec<RedactMore> = "Further requests, whose payloads are erased in the same pass over the files.",
 } }
 
 verb! { "Raise the fold version, once every replica runs a synod that supports it. For admins: use it after an upgrade of all nodes."
@@ -137,20 +135,20 @@ lost(agent: &str) -> LostReply = send Lost { agent: agent.into(), ..Default::def
 }
 
 replayed! {
-    "txn" full::Txn,
-    "set" full::Set,
-    "grant" full::Grant,
-    "revoke" full::Revoke,
-    "accept_clock" full::AcceptClock,
-    "enroll" full::Enroll,
-    "redact" full::Redact,
-    "upgrade" full::Upgrade,
-    "show" full::Show,
-    "settings" full::Settings,
-    "rights" full::Rights,
-    "waits" full::Waits,
-    "me" full::Me,
-    "why" full::Why,
-    "pending" full::Pending,
-    "lost" full::Lost,
+    "txn" Txn,
+    "set" Set,
+    "grant" Grant,
+    "revoke" Revoke,
+    "accept_clock" AcceptClock,
+    "enroll" Enroll,
+    "redact" Redact,
+    "upgrade" Upgrade,
+    "show" Show,
+    "settings" Settings,
+    "rights" Rights,
+    "waits" Waits,
+    "me" Me,
+    "why" Why,
+    "pending" Pending,
+    "lost" Lost,
 }

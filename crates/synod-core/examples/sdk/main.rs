@@ -12,7 +12,6 @@
 mod console;
 mod listed;
 mod python;
-mod released;
 mod rust;
 mod specs;
 mod typescript;

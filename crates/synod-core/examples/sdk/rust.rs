@@ -1,11 +1,9 @@
 //! Generates the verbs in Rust: a file for each machine, with a struct for each verb and methods for the machine's handle.
 //!
 //! By default a method takes the required fields of the spec and returns the whole reply.
-//! Other signatures are listed here; they have been public since the first release.
+//! Other signatures are listed here.
 
-use super::released;
 use super::specs::{self, Holds, MADE, Machine, Member, Record, Verb, camel, sentence};
-use std::collections::BTreeSet;
 
 /// Handles whose method and type are not the machine's name and its plural.
 const HANDLES: &[(&str, &str, &str)] = &[
@@ -103,24 +101,16 @@ const SIGNATURES: &str = "
     text.list(prefix?)
 ";
 
-/// Records that programs may construct since the first release, so they get no new members.
-///
-/// If a name is given for the whole record, the reply is kept as the node sent it, and payloads are read from there.
-const FIRST: &[(&str, &str, &str, &str)] = &[
-    ("queue", "ClaimTask", "grant", "task fence attempt until"),
-    ("queue", "ExtendReply", "", "until"),
-    ("queue", "FailReply", "", "state at"),
-    ("pipeline", "TakeJob", "grant", "job fence item stage attempt until fan_out several"),
-    ("mail", "ReceiveMessage", "delivered", "message fence from attempt until"),
-    ("topic", "ReadMessage", "message", "offset cursor from"),
-    ("topic", "FetchMessage", "message", "topic offset fence attempt until"),
-    ("journal", "ReadEvent", "recorded", "journal revision place type from at"),
-    ("journal", "CategoryReply", "", "events next waiting"),
-    ("auction", "AttendAward", "grant", "auction market by bid fence price until"),
-    ("auction", "AttendAsk", "ask", "auction market by round reply_by"),
-    ("ballot", "AwaitReply", "", "state choice why refused"),
-    ("election", "ObserveLeader", "", "agent term value"),
-    ("blob", "SealReply", "", "blob size fresh"),
+/// Records that keep the object as the node sent it, each with the name of that field. Their payloads are read from there.
+const HANDED: &[(&str, &str, &str)] = &[
+    ("queue", "ClaimTask", "grant"),
+    ("pipeline", "TakeJob", "grant"),
+    ("mail", "ReceiveMessage", "delivered"),
+    ("topic", "ReadMessage", "message"),
+    ("topic", "FetchMessage", "message"),
+    ("journal", "ReadEvent", "recorded"),
+    ("auction", "AttendAward", "grant"),
+    ("auction", "AttendAsk", "ask"),
 ];
 
 /// Verbs for which zero means that an optional number is left out.
@@ -131,8 +121,7 @@ pub fn files() -> Vec<(String, String)> {
     let machines = specs::machines();
     let files = machines.iter().map(|machine| (format!("{}.rs", machine.name), file(machine)));
     let records = machines.iter().map(|machine| (format!("records/{}.rs", machine.name), records(machine)));
-    let full = machines.iter().filter_map(full).flatten();
-    files.chain(records).chain(full).chain([("machines.rs".to_owned(), list(&machines))]).collect()
+    files.chain(records).chain([("machines.rs".to_owned(), list(&machines))]).collect()
 }
 
 /// The method and the type of a machine's handle.
@@ -170,79 +159,34 @@ fn file(machine: &Machine) -> String {
          #[path = \"records/{0}.rs\"]\nmod records;\n\nuse super::*;\npub use records::*;\n",
         machine.name
     );
-    let module = full(machine).map_or("", |_| "full::");
-    if !module.is_empty() {
-        text += &format!("\n#[path = \"full/{}.rs\"]\npub mod full;\n", machine.name);
-    }
-    for verb in &machine.verbs {
-        text += &request(verb, &released::members(machine.name, &camel(verb.spec.verb), &verb.takes));
-    }
+    text.extend(machine.verbs.iter().map(request));
     let (_, handle) = handle(machine.name);
     let methods: Vec<String> = machine.verbs.iter().filter_map(|verb| method(machine, verb)).collect();
     text += &format!("\nmethods! {{ {handle}\n{}}}\n", methods.concat());
     let all: Vec<_> = machine
         .verbs
         .iter()
-        .map(|Verb { spec, .. }| format!("    {:?} {module}{},\n", spec.verb, camel(spec.verb)))
+        .map(|Verb { spec, .. }| format!("    {:?} {},\n", spec.verb, camel(spec.verb)))
         .collect();
     text + &format!("\nreplayed! {{\n{}}}\n", all.concat())
 }
 
-fn request(Verb { spec, reply, .. }: &Verb, takes: &[Member]) -> String {
+fn request(Verb { spec, reply, takes, .. }: &Verb) -> String {
     let about = format!("{} {}", sentence(spec.about), sentence(spec.model));
     let (name, reply) = (camel(spec.verb), reply.as_deref().unwrap_or("()"));
     let takes = lines(takes, ZEROS.contains(&&*spec.name()));
     format!("\nverb! {{ {about:?}\n{:?} {:?} {name} -> {reply} {{\n{takes}}} }}\n", spec.machine, spec.verb)
 }
 
-/// The files of the module with all members of the structs that have grown; `None` if none has.
-fn full(machine: &Machine) -> Option<Vec<(String, String)>> {
-    let (mut text, mut records, own) = (String::new(), String::new(), machine.name);
-    for verb in &machine.verbs {
-        let reply =
-            verb.reply.clone().is_some_and(|name| released::holds_grown(machine, &Holds::Record(name)));
-        if reply || released::has_grown(machine, &camel(verb.spec.verb), &verb.takes) {
-            text += &request(verb, &verb.takes);
-        }
-    }
-    let grown = || machine.records.iter().filter(|it| released::has_grown(machine, &it.name, &it.members));
-    for Record { name, about, members, .. } in grown() {
-        records += &format!("\nrecord! {{ {about:?}\n{name} {{\n{}}} }}\n", lines(members, false));
-    }
-    let mut files = Vec::new();
-    if !records.is_empty() {
-        let head =
-            format!("//! The records of `{own}` with the fields of all releases. {MADE}\n\nuse super::*;\n");
-        files.push((format!("full/records/{own}.rs"), head + &records));
-        // By name, so that they hide the released ones.
-        let names: BTreeSet<&str> = grown().map(|it| &*it.name).collect();
-        let names: String = names.iter().map(|name| format!("pub use records::{name};\n")).collect();
-        text = format!("\n#[path = \"records/{own}.rs\"]\nmod records;\n\n{names}{text}");
-    }
-    let head = format!(
-        "//! The verbs of `{own}` with the fields of all releases. {MADE}\n//!\n\
-         //! Later releases add fields to these structs, so fill them with `..Default::default()`.\n\npub use super::*;\n"
-    );
-    files.push((format!("full/{own}.rs"), head + &text));
-    (!text.is_empty()).then_some(files)
-}
-
 fn record(machine: &str, Record { name, about, members, .. }: &Record) -> String {
-    let members = &released::members(machine, name, members);
-    let first = FIRST.iter().find(|(of, record, ..)| *of == machine && record == name);
-    let Some((.., whole, kept)) = first else {
+    let Some((.., whole)) = HANDED.iter().find(|(of, record, _)| *of == machine && record == name) else {
         return format!("\nrecord! {{ {about:?}\n{name} {{\n{}}} }}\n", lines(members, false));
     };
-    let is_kept = |member: &&Member| kept.split(' ').any(|name| name == member.name);
-    let kept = lines(members.iter().filter(is_kept), false);
-    if whole.is_empty() {
-        return format!("\nrecord! {{ {about:?}\n{name} {{\n{kept}}} }}\n");
-    }
-    let payloads = members.iter().filter(|member| matches!(member.holds, Holds::Payload));
-    let payloads =
-        payloads.map(|Member { name, about, .. }| format!("    {name} {name}_text = {about:?},\n"));
-    let payloads: String = payloads.collect();
-    format!("\nhanded! {{ {about:?}\n{name} {whole} {{\n{kept}}} {{\n{payloads}}} }}\n")
+    let (payloads, others): (Vec<_>, Vec<_>) =
+        members.iter().partition(|member| matches!(member.holds, Holds::Payload));
+    let payload = |Member { name, about, .. }: &Member| format!("    {name} {name}_text = {about:?},\n");
+    let (payloads, others) = (payloads.into_iter().map(payload).collect::<String>(), lines(others, false));
+    format!("\nhanded! {{ {about:?}\n{name} {whole} {{\n{others}}} {{\n{payloads}}} }}\n")
 }
 
 /// A line for each member; with `zeros` an optional number is not an `Option`.
@@ -316,7 +260,7 @@ fn method(machine: &Machine, verb: &Verb) -> Option<String> {
         arguments.push(format!("{}: {kind}", ident(word)));
         said.push(if value == ident(word) { value } else { format!("{}: {value}", ident(word)) });
     }
-    if said.len() < released::members(machine.name, &camel(verb.spec.verb), &verb.takes).len() {
+    if said.len() < verb.takes.len() {
         said.push("..Default::default()".into());
     }
     let reply = verb.reply.as_deref().unwrap_or("()");

@@ -6,11 +6,11 @@ use crate::args::Args;
 use crate::error::ToolError;
 use crate::handle::Handle;
 use crate::member::typed;
-use crate::quote::{lines, many, rows, short, text_of, word};
+use crate::quote::{lines, many, short, text_of, word};
 use crate::reply::{Reply, Rows};
 use serde_json::{Value, json};
 use synod_client::verbs::Verb;
-use synod_client::verbs::queue::{StepsReply, StepsStep, Suspend, SuspendReply, SuspendWait};
+use synod_client::verbs::queue::{Steps, StepsStep, Suspend, SuspendReply, SuspendWait};
 
 /// The call that waits for subtasks, and shows their results.
 pub(super) const WAIT: &str = r#"wait {"for":["subtasks"]}"#;
@@ -34,45 +34,34 @@ pub(super) fn spawning(cx: &Cx, args: &Args, push: &mut Value) -> Result<(), Too
     Ok(())
 }
 
-/// A subtask: its step, and the first line of its body.
-pub(super) type Child = (StepsStep, String);
-
-/// The subtasks of a task; `brief` leaves their results out.
-pub(super) async fn children(cx: &Cx, task: u64, brief: bool) -> Result<Vec<Child>, ToolError> {
-    let (mut list, mut found) =
-        (json!({"task": task, "limit": 1_000, "all": true, "brief": brief}), Vec::new());
+/// The steps of the subtasks of a task; `brief` leaves their results out.
+pub(super) async fn children(cx: &Cx, task: u64, brief: bool) -> Result<Vec<StepsStep>, ToolError> {
+    let (mut after, mut found) = (None, Vec::new());
     loop {
-        let listed = match cx.ask("queue", "steps", list.clone()).await {
-            // An older node does not have this field.
-            Err(error) if error.code == "invalid" && list.get("all").is_some() => {
-                list = json!({"task": task, "limit": 1_000});
-                continue;
-            }
-            listed => listed?,
-        };
-        let page: StepsReply = typed(listed.clone())?;
-        // The released struct has no title.
-        let titles =
-            rows(&listed, "steps").iter().map(|row| text_of(row.get("title").unwrap_or(&row["name"])));
-        found.extend(page.steps.into_iter().zip(titles).filter(|(step, _)| step.child.is_some()));
-        let Some(next) = page.next else { return Ok(found) };
-        list["after"] = next.into();
+        let list = Steps { task, limit: Some(1_000), all: true, brief, after, ..Default::default() };
+        let page = cx.query(list).await?;
+        found.extend(page.steps.into_iter().filter(|step| step.child.is_some()));
+        after = page.next;
+        if after.is_none() {
+            return Ok(found);
+        }
     }
 }
 
 /// The number, title and state of a subtask.
-pub(super) fn named((step, title): &Child) -> String {
+pub(super) fn named(step: &StepsStep) -> String {
+    let title = step.title.as_ref().unwrap_or(&step.name);
     format!("subtask {} ({}) is {}", step.child.unwrap_or(0), word(title), step.state)
 }
 
-fn open(children: &[Child]) -> Vec<u64> {
-    children.iter().filter(|(step, _)| step.state == "open").filter_map(|(step, _)| step.child).collect()
+fn open(children: &[StepsStep]) -> Vec<u64> {
+    children.iter().filter(|step| step.state == "open").filter_map(|step| step.child).collect()
 }
 
 /// If a task has subtasks and all have ended: how many of them have failed.
 pub(super) async fn have_ended(cx: &Cx, task: u64) -> Option<usize> {
     let all = children(cx, task, true).await.ok().filter(|all| !all.is_empty() && open(all).is_empty())?;
-    Some(all.iter().filter(|(step, _)| step.state != "done").count())
+    Some(all.iter().filter(|step| step.state != "done").count())
 }
 
 /// Shows how the subtasks have ended, or gives their task up until they have.
@@ -83,8 +72,8 @@ pub(super) async fn wait(cx: &Cx) -> Result<Reply, ToolError> {
     if !open.is_empty() {
         let count = many(open.len() as u64, "subtask");
         let waits = vec![SuspendWait { children: open, all: true, ..Default::default() }];
-        let outcome =
-            cx.call("queue", "suspend", Suspend { task: task.number, fence: task.fence, waits }.json()).await;
+        let suspend = Suspend { task: task.number, fence: task.fence, waits, ..Default::default() };
+        let outcome = cx.call("queue", "suspend", suspend.json()).await;
         if !outcome.clone().and_then(typed::<SuspendReply>).is_ok_and(|reply| reply.state == "leased") {
             task::ended(cx, task, outcome)?;
             resume::expect(cx, task).await;
@@ -99,11 +88,11 @@ pub(super) async fn wait(cx: &Cx) -> Result<Reply, ToolError> {
     }
     Ok(Reply::fit(|room| {
         let each = (room / steps.len().max(1)).max(200);
-        let page = Rows::that_fit(&steps, room, |child, room| {
-            let (step, number) = (&child.0, child.0.child.unwrap_or(0));
+        let page = Rows::that_fit(&steps, room, |step, room| {
+            let number = step.child.unwrap_or(0);
             let text = match (&step.reason, step.result.is_null()) {
                 (Some(reason), _) => reason.clone(),
-                (None, true) => return (json!(number), format!("{}, without a result", named(child))),
+                (None, true) => return (json!(number), format!("{}, without a result", named(step))),
                 (None, false) => text_of(&step.result),
             };
             let part = short(&text, each.min(room));
@@ -112,7 +101,7 @@ pub(super) async fn wait(cx: &Cx) -> Result<Reply, ToolError> {
             } else {
                 format!(", in full with why {{\"about\":\"{number}\"}}")
             };
-            (json!(number), lines(&format!("{}; text from others{whole}:", named(child)), &part))
+            (json!(number), lines(&format!("{}; text from others{whole}:", named(step)), &part))
         });
         let shown = match (page.values.len(), steps.len()) {
             (shown, all) if shown < all => format!("; {shown} of {all} are shown"),

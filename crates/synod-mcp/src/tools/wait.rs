@@ -338,7 +338,9 @@ mod tests {
     async fn mail_is_returned_although_work_was_refused() {
         let cx = cx();
         let mail = || {
-            Ok(json!({"messages": [{"message": 7, "fence": 9, "from": "wren", "attempt": 1, "until": 0}]}))
+            Ok(
+                json!({"messages": [{"message": 7, "fence": 9, "from": "wren", "sent": 0, "attempt": 1, "until": 0}]}),
+            )
         };
         let refused = || Err(ToolError::new("denied", "this queue is not yours"));
         let (receive, claim) = (("mail.receive", json!({})), ("queue.claim", json!({"queue": "work"})));

@@ -20,7 +20,7 @@ pub(super) const TOOLS: [Tool; 2] = [
         takes: "body* queue after unique priority capability subtask:flag !key",
         returns: "task*:text state* existing",
         render: |outcome, _| {
-            let (PushReply { task, state, existing }, queue) = (outcome.read(), outcome.sent("queue"));
+            let (PushReply { task, state, existing, .. }, queue) = (outcome.read(), outcome.sent("queue"));
             let was = if existing { "already exists" } else { "was added" };
             if outcome.args.given("subtask") == true {
                 let wait = super::subtasks::WAIT;

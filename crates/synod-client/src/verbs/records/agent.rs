@@ -33,6 +33,7 @@ ReportReply {
     asleep: bool = "Whether it sleeps.",
     since: u64 = "When it fell asleep or woke up.",
     why: String = "Why it sleeps, or why it was started.",
+    blocked: bool = "Whether the agent is blocked from starting.",
 } }
 
 record! { "The open sessions of the agent."

@@ -38,8 +38,11 @@ AttendAward grant {
     by: String = "Agent that opened the auction.",
     bid: u64 = "Your winning bid.",
     fence: u64 = "Fencing token of the award: send it with `extend`, `done` and `fail`.",
+    cost: u64 = "The cost that you bid.",
     price: u64 = "The price that you are paid.",
     until: u64 = "When the lease ends unless you extend it; zero if it lasts as long as your session.",
+    deadline: u64 = "When the work has to be done, even if you extend the lease; zero for no deadline.",
+    exact_price: Option<String> = "The price before it was rounded up, if it has decimals.",
 } {
     task task_text = "The task.",
 } }
@@ -57,6 +60,15 @@ AttendAsk ask {
     by: String = "Agent that opened the auction.",
     round: u64 = "Number of the round, from 1.",
     reply_by: u64 = "When bidding closes.",
+    capability: Option<String> = "The capability that a bidder needs.",
+    scoring: String = "How bids are ranked.",
+    weights: Vec<AttendAskWeight> = "For `weighted`: the weight of each attribute.",
+    reserve: Option<u64> = "Highest cost that is accepted.",
+    winners: u64 = "Number of winners wanted.",
+    sealed: bool = "Whether other agents cannot read bids until the award.",
+    present: bool = "Whether bids and awards end with the bidder's session.",
+    lease_ms: u64 = "How long a winner holds the award without `extend`.",
+    work_ms: Option<u64> = "How long the work may take in all.",
 } {
     task task_text = "The task.",
 } }
@@ -87,6 +99,7 @@ ReviewBid {
     score: Option<i64> = "Score of the bid; the lowest wins. Ties go to the lower cost, then to the lower number.",
     valid_until: Option<u64> = "When the bid stops being binding; left out if it is binding until the auction ends.",
     session: Option<u64> = "The session that the bid is tied to.",
+    exact_cost: Option<String> = "The cost before it was rounded up, if it has decimals.",
 } }
 
 record! { "The reply to `auction.review`."
@@ -129,6 +142,7 @@ ShowAward {
     ended: u64 = "When the award ended; zero while the agent is at work.",
     reason: String = "Why it failed; empty if it did not.",
     result: Payload = "The result that the winner sent.",
+    exact_price: Option<String> = "The price before it was rounded up, if it has decimals.",
 } }
 
 record! { "The reply to `auction.show`."

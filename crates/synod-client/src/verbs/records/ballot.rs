@@ -154,6 +154,7 @@ AwaitReply {
     choice: Option<String> = "The winning option; left out if there is none.",
     why: Option<String> = "Why the ballot ended without a decision; left out otherwise.",
     refused: Option<String> = "Why the commands in `then` were refused; left out if they were not.",
+    waiting: bool = "Whether the ballot is still open: wait, or ask again.",
 } }
 
 record! { "The reply to `ballot.why`."

@@ -22,6 +22,7 @@ SealReply {
     blob: String = "Name of the blob, `blake3:HEX`. A task, message or value refers to it as `blob:blake3:HEX`.",
     size: u64 = "Length in bytes.",
     fresh: bool = "Whether the blob is new.",
+    until: Option<u64> = "When it is deleted unless something refers to it; left out if something does, or if it is pinned.",
 } }
 
 record! { "The reply to `blob.abort`."

@@ -40,7 +40,10 @@ DeposeReply {
 record! { "The leader; left out if there is none."
 ObserveLeader {
     agent: String = "Name of the agent.",
+    session: Option<u64> = "The session of the leader.",
     term: u64 = "The term.",
+    since: u64 = "When the term started.",
+    until: u64 = "When the term ends unless it is renewed; zero if it lasts as long as the session.",
     value: Option<String> = "Note that the leader set for others, such as its address.",
 } }
 

@@ -60,6 +60,8 @@ ShowBudget {
     name: Option<String> = "What it is for; left out for the default budget of its kind.",
     total: Option<ShowBudgetTotal> = "The limit in total.",
     daily: Option<ShowBudgetTotal> = "The limit for each day.",
+    monthly: Option<ShowBudgetTotal> = "The limit for each month.",
+    unattended: bool = "Whether a run that needs more is cancelled without a question.",
 } }
 
 record! { "The protected."
@@ -91,6 +93,11 @@ SpentAccount {
     total: ShowBudgetTotal = "Altogether.",
     today: ShowBudgetTotal = "Today, since midnight UTC.",
     used_up: bool = "Whether its budget is used up.",
+    month: Option<ShowBudgetTotal> = "In this month; only for customers and under a monthly budget.",
+    held: Option<ShowBudgetTotal> = "Usage reserved by running calls.",
+    estimated: Option<ShowBudgetTotal> = "The part of the total that is estimated, for calls that were interrupted.",
+    unpriced: Option<u64> = "Number of calls whose cost is unknown, and missing from the sums.",
+    budget: Option<String> = "Its limits as text, without extra amounts that people have approved.",
 } }
 
 record! { "The reply to `fleet.spent`."

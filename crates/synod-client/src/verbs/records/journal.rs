@@ -54,9 +54,13 @@ ReadEvent recorded {
     journal: String = "The journal.",
     revision: u64 = "The event's place in the journal, from 0 without gaps.",
     place: String = "The event's place in the order of the whole space, as `INDEX.PAYLOAD`. Send it as `after` to continue after this event.",
+    number: Option<u64> = "The event's place in its category, from 0 without gaps; only in the reply to `category`.",
     from: String | default = "The agent that sent it.",
     at: u64 | default = "When it was sent, in milliseconds since 1970.",
     kind "type": String | default = "The event's type, usually a past participle such as `OrderPlaced`.",
+    id: Option<String> = "An id of your own, so that appending the event again changes nothing. Default: none; the event is known as `JOURNAL@REVISION`.",
+    correlation: Option<String> = "An id shared by all events that belong to one process.",
+    causation: Option<String> = "What caused the event: the id of another event, or the name of a command.",
 } {
     data data_text = "The event's data: any JSON, or bytes.",
     metadata metadata_text = "Anything about the event that is not part of its data.",
@@ -76,6 +80,7 @@ CategoryReply {
     events: Vec<ReadEvent> = "The events, in the order in which they were appended.",
     next: String = "Send this as `after` for the next page.",
     waiting: bool = "There are no events after `after` yet.",
+    removed: u64 = "The number of events of these categories that were removed by truncation and deletion so far.",
 } }
 
 record! { "The reply to `journal.show`."

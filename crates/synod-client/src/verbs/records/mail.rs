@@ -14,6 +14,10 @@ ReceiveMessage delivered {
     message: u64 = "The message's number.",
     fence: u64 = "The lease's fencing token. Send it with `ack`, `nack`, `extend` and `reply`.",
     from: String = "The sender.",
+    subject: Option<String> = "The subject.",
+    sent: u64 = "When it was sent.",
+    reply_to: Option<u64> = "The message that it replies to or follows from.",
+    correlation: Option<String> = "The correlation id that it shares with related messages.",
     attempt: u64 = "The number of the attempt, from 1.",
     until: u64 = "When the lease ends unless extended; 0 if it lasts as long as the session.",
 } {

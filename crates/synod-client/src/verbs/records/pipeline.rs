@@ -43,10 +43,14 @@ TakeJob grant {
     fence: u64 = "Fencing token of your lease: send it with every command about this job.",
     item: u64 = "The item that it belongs to.",
     stage: String = "Its stage.",
+    place: Vec<u64> = "Its position in each open fan-out, the outermost first.",
     attempt: u64 = "Number of this attempt, from 1.",
     until: u64 = "When the lease ends unless it is extended; 0 when it lasts as long as the session.",
     several: bool = "Whether the job has `inputs` instead of a single `body`: the outputs of several stages, or of a fan-out.",
+    inputs: Vec<TakeJobInput> = "The inputs, if there can be several: ordered by fan-out position, then by stage.",
+    missing: u64 = "Number of inputs left out because a dead letter was skipped.",
     fan_out: bool = "Whether the stage fans out: finish the job with `outputs`, not `output`.",
+    instructions: Option<String> = "Instructions for this stage from the pipeline's definition.",
 } {
     body body_text = "The input, if the job has a single one.",
 } }

@@ -15,6 +15,7 @@ PushReply {
     task: u64 = "The task's number.",
     state: String = "Its current state.",
     existing: bool = "Whether a task with the unique key existed already; nothing was added then.",
+    order: Option<u64> = "For a child: the number of the spawn among the outcomes of its parent.",
 } }
 
 record! { "The tasks, in order."
@@ -32,6 +33,13 @@ PushAllTask {
     capability: Option<String> = "Only agents that joined with this capability can claim the task.",
     parent: Option<u64> = "The parent task. Default: the task that you hold, if you hold exactly one.",
     rate_key: Option<String> = "The key whose rate limit applies to the task, such as a model. A key applies across all queues.",
+    exclusive: Option<String> = "Exclusive key: tasks with the same key run one at a time, in push order. A task holds the key until it ends. A key applies across all queues.",
+    unique_for_ms: Option<u64> = "Keep the unique key for this many milliseconds after the task has ended.",
+    deadline_ms: Option<u64> = "Cancel the task if it has not ended this many milliseconds after its push, or after its retry. Time spent waiting counts.",
+    budget: Option<FinishUsage> = "The budget of the task and all that it leads to: a number of dollars, or counters such as `{\"tokens\":50000}`. Enclosing budgets apply too.",
+    account: Option<String> = "The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.",
+    unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
+    labels: Vec<String> = "Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.",
 } }
 
 record! { "The reply to `queue.push_all`."
@@ -45,6 +53,25 @@ ClaimTask grant {
     fence: u64 = "Fencing token of your lease: send it with every command about this task.",
     attempt: u64 = "Number of this attempt, from 1.",
     until: u64 = "When the lease ends unless it is extended; 0 when it lasts as long as the session.",
+    priority: u8 = "Its priority.",
+    answered_by: Option<String> = "Name of the agent that answered.",
+    answered_as: Option<String> = "Principal whose token the answer was sent with.",
+    asked: Option<String> = "The question that was answered.",
+    trace: Option<String> = "The W3C traceparent that the task was pushed with: send it with everything that you do for the task.",
+    steps: Option<u64> = "Number of recorded steps; read them with `steps`.",
+    emitted: Option<u64> = "Number of stored pieces of output that were emitted outside of steps; do not emit them again.",
+    restarts: Option<u64> = "How often it was restarted, or retried from a step.",
+    old_keys: Option<u64> = "1 if the task was pushed before the setting `common_step_keys` was on.",
+    cancelling: Option<u64> = "If the task was cancelled: when its grace period ends. Begin no step, and suspend it with the wait `cancel`.",
+    exclusive: Option<String> = "Its exclusive key.",
+    limited: Option<u64> = "1 if a budget or a rate limit may apply: reserve each paid call with `fleet.reserve`.",
+    caller: Option<String> = "If the task is a call: the principal that made it.",
+    conversation: Option<String> = "If it is a call: the key of its conversation. Two callers never share a key.",
+    tracestate: Option<String> = "The W3C tracestate that came with `trace`.",
+    baggage: Option<String> = "The W3C baggage that the task was pushed with.",
+    begun_by: Option<String> = "The agent that last suspended or parked the task, if its lease was bound to a session. A failed attempt clears this.",
+    interrupted: Option<u64> = "1 if a holder has lost its lease since the last record, so that the next step may already have had its effect.",
+    key_base: Option<String> = "For a spawned task: what stands for its number in the idempotency keys of its steps.",
 } {
     body body_text = "The task's content.",
     progress progress_text = "The last progress note of an earlier holder.",
@@ -59,6 +86,7 @@ ClaimReply {
 record! { "The reply to `queue.extend`."
 ExtendReply {
     until: u64 = "When it ends unless it is extended again.",
+    stop: Option<String> = "Why you get no more work: finish this and stop. Left out if you may continue.",
 } }
 
 record! { "The tasks with their fences."
@@ -71,6 +99,7 @@ record! { "The reply to `queue.extend_all`."
 ExtendAllReply {
     tasks: Vec<u64> = "Tasks for which the command was carried out.",
     stale: Vec<u64> = "Tasks whose lease you had lost: stop working on them.",
+    unread: Vec<u64> = "Finished tasks with unread signals.",
 } }
 
 record! { "The reply to `queue.finish`."
@@ -78,6 +107,7 @@ FinishReply {
     state: String = "Its current state.",
     tasks: Vec<ClaimTask> = "The next tasks, if `then_claim` asked for any.",
     stop: Option<String> = "Why you get no more work. Left out if you may continue.",
+    unread: Option<u64> = "Number of unread signals, if any.",
 } }
 
 record! { "The tasks."
@@ -92,6 +122,7 @@ record! { "The reply to `queue.fail`."
 FailReply {
     state: String = "`ready` or `waiting` when it will be tried again, otherwise `dead`.",
     at: u64 = "When it can be claimed again; 0 means at once or never.",
+    stop: Option<String> = "Why you get no more work. Left out if you may continue.",
 } }
 
 record! { "The reply to `queue.release`."
@@ -104,12 +135,15 @@ CancelReply {
     tasks: Vec<u64> = "Tasks that were cancelled.",
     ended: Vec<u64> = "Tasks that had ended already.",
     left: Vec<u64> = "Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100.",
+    compensating: Vec<u64> = "Cancelled tasks that continue during their grace period, to compensate.",
 } }
 
 record! { "The reply to `queue.retry`."
 RetryReply {
     tasks: Vec<u64> = "Tasks that will be tried again.",
     kept: Vec<u64> = "Tasks left unchanged: they had not ended, or were done.",
+    skipped: Vec<u64> = "Tasks left unchanged because of `selected_by`.",
+    left: Vec<u64> = "Descendants that stay cancelled, because they had been retried without their parents; retry them again.",
 } }
 
 record! { "The reason for the pause, and whether to take back leased tasks."
@@ -138,6 +172,9 @@ StepReply {
     until: u64 = "When the lease ends unless it is extended again.",
     existing: bool = "Whether it was recorded before; the earlier result counts.",
     stop: Option<String> = "Why you must not begin another step: release the task. Left out if you may continue.",
+    order: Option<u64> = "The number of its outcome.",
+    reopened: Vec<u64> = "With `retry_ms`: the `order` of each nested outcome that no longer counts.",
+    cancelling: bool = "The task was cancelled: begin no step, and suspend it with the wait `cancel`.",
 } }
 
 record! { "The task is ready again when the first of them ends."
@@ -148,6 +185,16 @@ SuspendWait {
     for_ms: Option<u64> = "How long to sleep, or how long to wait at most, in milliseconds. It counts from the first time that the wait is sent.",
     children: Vec<u64> = "Children of the task: wait until all are done, or one is dead or cancelled.",
     all: bool = "Wait for the end of all these children, also if one fails.",
+    question: Option<String> = "A question. A task that is suspended with a question is parked.",
+    options: Vec<String> = "Its suggested answers.",
+    to: Option<String> = "Who is asked. Default: a person.",
+    hold: Option<String> = "An exclusive key. The task holds it until a step releases it, or until its end.",
+    cancel: bool = "Wait for the task to be cancelled; for tasks with a grace period.",
+    inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
+    seen: Option<u64> = "The highest `order` that the program had seen when it made this call. Default: all so far.",
+    input: Option<u64> = "A checksum of the call's input, which `steps` returns.",
+    details: Option<Value> = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Option<Value> = "The JSON Schema of the answer. An answer that does not fit is refused.",
 } }
 
 record! { "The reply to `queue.suspend`."
@@ -155,6 +202,9 @@ SuspendReply {
     state: String = "`waiting`, `parked` or `leased`. You keep the lease if you set `stay`, or if a wait has already ended.",
     over: Vec<u64> = "The positions of the waits that have ended, from 0.",
     after: Option<u64> = "Send it to `steps` to read the outcomes of the ended waits.",
+    news: Option<u64> = "With `stay`, if no wait has ended: send this to `steps` to wait for a change.",
+    left_ms: Option<u64> = "With `news`: the milliseconds until the first deadline.",
+    cancelling: bool = "The task was cancelled: begin no step, and suspend it with the wait `cancel`.",
 } }
 
 record! { "The pieces, in order."
@@ -163,6 +213,7 @@ EmitChunk {
     step: Option<String> = "The step that emits it. The chunk is withdrawn unless that step is recorded.",
     occurrence: Option<u64> = "The step's position among the steps with this name, from 1. Default 1.",
     pieces: Option<u64> = "How many pieces were joined in it, for `emitted` of a later claim. Default 1.",
+    inside: Option<String> = "The path of the step that encloses the emitting step, such as `agent#1/tool#2`.",
 } }
 
 record! { "The reply to `queue.expose`."
@@ -173,6 +224,8 @@ ExposeReply {
     tags: Vec<String> = "Keywords for its skill.",
     examples: Vec<String> = "Messages that it understands.",
     access: String = "Who may read the card.",
+    input_modes: Vec<String> = "The media types that it reads, if it has declared them.",
+    output_modes: Vec<String> = "The media types that it returns, if it has declared them.",
 } }
 
 record! { "The reply to `queue.unexpose`."
@@ -263,6 +316,13 @@ ShowReply {
     usage: Option<ShowUsage> = "Its usage, including its children at any depth.",
     caller: Option<String> = "The principal that made it, if it is a call.",
     asked_of: Option<String> = "The principal that its question is for; left out if it is for a person.",
+    question_id: Option<u64> = "The id of its open question: send it with the answer.",
+    details: Payload = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
+    exclusive: Option<String> = "Its exclusive key.",
+    account: Option<String> = "The customer that pays for it.",
+    labels: Vec<String> = "Its labels, including inherited labels.",
+    asked: Option<String> = "The question that `answer` belongs to.",
 } }
 
 record! { "The reply to `queue.list`."
@@ -321,6 +381,8 @@ LimitsLimit {
     per_ms: u64 = "The time window of the limit, in milliseconds.",
     until: Option<u64> = "When the next claim is allowed; left out if claims are allowed now.",
     reason: Option<String> = "Why a worker throttled the queue or key.",
+    requests: Option<u64> = "Maximum number of paid calls in any span of `per_ms`.",
+    tokens: Option<u64> = "Maximum number of tokens of paid calls in any span of `per_ms`.",
 } }
 
 record! { "The reply to `queue.limits`."
@@ -347,6 +409,19 @@ StepsStep {
     from: String | default = "The agent that sent it.",
     at: u64 | default = "When it was sent, in milliseconds since 1970.",
     result: Payload = "What the function or the child has returned, the body of the signal, or the answer.",
+    number: Option<u64> = "With `all`: its number in the task; for a child, this is also the number of the spawn's outcome.",
+    order: Option<u64> = "With `all`: the number of its outcome. A replay gets the lowest first. The end of a child gets its number when it is awaited.",
+    input: Option<u64> = "With `all`: the checksum of its input.",
+    inside: Option<String> = "The path of the step around it.",
+    form: Option<String> = "How the result is encoded, unless it is the value itself.",
+    tries: Option<u64> = "How often it has failed.",
+    reopened: bool = "Its failure no longer counts: the next call tries again.",
+    hold_fence: Option<u64> = "The fence of its exclusive key.",
+    title: Option<String> = "With `all`: its name without hashes and ids, if that differs.",
+    bookkeeping: bool = "With `all`: an SDK keeps it for its own use.",
+    restarts: Option<u64> = "With `all`: the `restarts` for its idempotency key, if they are not those of the claim.",
+    place: Option<u64> = "With `all`: the `seen` of its first call.",
+    keyed: bool = "With `all`: it has used its idempotency key.",
 } }
 
 record! { "With `transcript`: its entries, oldest first."
@@ -363,6 +438,10 @@ record! { "The reply to `queue.steps`."
 StepsReply {
     steps: Vec<StepsStep> = "The steps.",
     next: Option<u64> = "Send this as `after` to get the next page; left out on the last page.",
+    warnings: Vec<String> = "With `all`: the warnings about the task, oldest first.",
+    cancel_grace_ms: Option<u64> = "With `all`: its grace period for cancellation.",
+    waiting: bool = "With `news`: nothing has changed.",
+    transcript: Vec<StepsTranscript> = "With `transcript`: its entries, oldest first.",
 } }
 
 record! { "The open questions of the task and of its children at any depth; at most 100."
@@ -393,6 +472,8 @@ OutputRecord {
     from: String | default = "The agent that sent it.",
     at: u64 | default = "When it was sent, in milliseconds since 1970.",
     data: Payload = "What the task has emitted.",
+    stall: Option<OutputRecordStall> = "With a state: what blocks the run. The state is repeated when this changes.",
+    inside: Option<String> = "The path of the step that encloses the emitting step, such as the tool that runs a sub-agent.",
 } }
 
 record! { "The reply to `queue.output`."
@@ -408,6 +489,8 @@ TreeTaskCostliest {
     name: String = "Its name.",
     occurrence: u64 = "The step's position among the steps with this name, from 1.",
     usage: ShowUsage = "What it has used.",
+    title: Option<String> = "Its name without hashes and ids, if that differs.",
+    inside: Option<String> = "The path of the step around it.",
 } }
 
 record! { "The tasks."
@@ -428,6 +511,8 @@ TreeTask {
     rate_key: Option<String> = "The key whose rate limit applies to it.",
     costliest: Option<TreeTaskCostliest> = "The task's most expensive step, by cost or else by tokens.",
     body: Payload = "Its content, if `bodies` was set.",
+    gathers: bool = "It waits for its children, and for nothing else.",
+    warnings: Option<u64> = "Number of its warnings, which `steps` lists.",
 } }
 
 record! { "The reply to `queue.tree`."
@@ -473,6 +558,11 @@ CallsCall {
     hooks: Vec<NotifyHook> = "Its webhooks.",
     body: Payload = "Its content.",
     result: Payload = "The result.",
+    question_id: Option<u64> = "The id of the question: send it with the answer.",
+    details: Payload = "What a person needs to answer, such as a draft: any JSON.",
+    schema: Payload = "The JSON Schema of the answer. An answer that does not fit is refused.",
+    rejection: Option<String> = "Why its worker has rejected it.",
+    exchanges: Vec<CallsCallExchange> = "The questions that were answered, oldest first: the newest 100, and no more than fit into a page.",
 } }
 
 record! { "The reply to `queue.calls`."

@@ -103,6 +103,7 @@ MeReply {
     by: Option<String> = "The principal that enrolled it.",
     answers: bool = "Whether it may answer questions that agents ask people.",
     until: Option<u64> = "When the credential expires.",
+    space_id: Option<String> = "The identity of the space, which the keys of steps are made from.",
 } }
 
 record! { "The things."
@@ -142,6 +143,9 @@ PendingReply {
     stop: Option<String> = "The pause or budget that stops the agent from starting work.",
     recalled: bool = "Whether a pause has also taken back what the agent held.",
     left: Option<PendingLeft> = "The smallest remainder among the budgets for a new task of the agent; left out if no budget applies.",
+    own_cost: Option<u64> = "The money left in the agent's own budget.",
+    shared_cost: Option<u64> = "The money left in the tightest budget that the agent shares with other agents.",
+    kept: Option<u64> = "With `shared_cost`: the number of agents that `synod keep` looks after.",
 } }
 
 record! { "The reply to `space.lost`."

@@ -56,6 +56,11 @@ FetchMessage message {
     fence: u64 = "Fencing token of your lease: send it with `ack`, `nack` and `extend`.",
     attempt: u64 = "Number of this attempt, from 1.",
     until: u64 = "When the lease ends unless it is extended.",
+    from: String | default = "The agent that sent it.",
+    at: u64 | default = "When it was sent, in milliseconds since 1970.",
+    key: Option<String> = "Key, such as a customer number: groups deliver messages with the same key one at a time, in order.",
+    kind "type": Option<String> = "Type of the message; readers can filter by it.",
+    headers: Vec<FetchMessageHeader> = "Additional headers; 4 KiB in all.",
 } {
     body body_text = "The content: any JSON, or bytes.",
 } }
@@ -133,9 +138,14 @@ RetryReply {
 
 handed! { "The messages."
 ReadMessage message {
+    topic: Option<String> = "Its topic; left out when a single topic was read.",
     offset: u64 = "Its offset.",
     cursor: String = "Cursor to continue after this message.",
     from: String | default = "The agent that sent it.",
+    at: u64 | default = "When it was sent, in milliseconds since 1970.",
+    key: Option<String> = "Key, such as a customer number: groups deliver messages with the same key one at a time, in order.",
+    kind "type": Option<String> = "Type of the message; readers can filter by it.",
+    headers: Vec<FetchMessageHeader> = "Additional headers; 4 KiB in all.",
 } {
     body body_text = "The content: any JSON, or bytes.",
 } }

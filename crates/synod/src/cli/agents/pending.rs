@@ -67,8 +67,7 @@ pub struct Left {
 impl Pending {
     /// Asks the node.
     pub async fn of(space: &Space, agent: &str, queues: &[String]) -> Result<Pending, Error> {
-        let reply =
-            space.send(&space::full::Pending { agent: agent.into(), queues: queues.to_vec() }).await?;
+        let reply = space.send(&space::Pending { agent: agent.into(), queues: queues.to_vec() }).await?;
         let item = |PendingPending { kind, queue, count, newest }| Item {
             kind,
             name: queue.unwrap_or_default(),

@@ -13,7 +13,7 @@ use clap::{ArgAction, ArgMatches, Command};
 use serde_json::{Value, json};
 use synod_a2a::card::address;
 use synod_client::Space;
-use synod_client::verbs::queue::full::{Cards, Expose, ExposeReply};
+use synod_client::verbs::queue::{Cards, Expose, ExposeReply};
 use synod_client::verbs::space::{Grant, Rights};
 
 /// Defines the command.

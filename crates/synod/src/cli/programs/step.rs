@@ -37,7 +37,7 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 use synod_client::verbs::Verb;
-use synod_client::verbs::queue::full::{self as queue, StepsStep, SuspendWait};
+use synod_client::verbs::queue::{self, StepsStep, SuspendWait};
 use synod_client::{Space, exact, steps};
 
 /// The exit status after the task was given back.

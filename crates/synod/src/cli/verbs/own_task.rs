@@ -1,7 +1,7 @@
 //! Commands from a program of `synod work`, which belong to its task as those of `task.client` do in the SDKs.
 //!
 //! The node knows only the agent. That may hold several tasks, and the next attempt may have another one.
-//! Release 0.3 ties no command to the task, so this is limited to the key of a step, and to runs with labels or budgets.
+//! So pushes, and commands with the key of a step, name the task.
 
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::Failure;
@@ -10,7 +10,7 @@ use crate::cli::{grammar, show};
 use clap::ArgMatches;
 use std::env::var;
 use synod_client::Space;
-use synod_client::verbs::queue::full::{Show, ShowReply};
+use synod_client::verbs::queue::{Show, ShowReply};
 
 /// The space of the task, if the command acts under the name of its worker.
 fn space_of_holder(place: &Place) -> Option<String> {

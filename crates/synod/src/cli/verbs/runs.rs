@@ -12,7 +12,7 @@ use serde_json::Value;
 use std::io::Write;
 use std::time::Duration;
 use synod_client::verbs::Field;
-use synod_client::verbs::queue::full::{OutputRecordStall, OutputRecordStallQuestion, ShowUsage, TreeReply};
+use synod_client::verbs::queue::{OutputRecordStall, OutputRecordStallQuestion, ShowUsage, TreeReply};
 use synod_core::machines::{COUNTERS, amount};
 
 /// How long to wait for a node that is away.
@@ -33,7 +33,7 @@ pub fn command(machine: Command) -> Command {
 /// Prints the output of a task.
 pub async fn follow(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let (space, task) = (place.patient(PATIENCE)?, matches.number("task").unwrap_or(0));
-    let mut records = space.queue().follow_full(task);
+    let mut records = space.queue().follow(task);
     let print = async {
         loop {
             let record = records.next().await?;

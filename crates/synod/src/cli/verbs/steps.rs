@@ -12,8 +12,7 @@ use crate::cli::show::{self, brief_text};
 use std::collections::{HashMap, HashSet};
 use std::io::Write;
 use synod_client::Space;
-use synod_client::verbs::queue::ShowReply;
-use synod_client::verbs::queue::full::{Steps, StepsReply, StepsStep};
+use synod_client::verbs::queue::{ShowReply, Steps, StepsReply, StepsStep};
 use synod_core::{steps::path, titles};
 
 /// How many steps `queue show` lists, and how many `queue steps` does by default.
@@ -38,12 +37,7 @@ pub async fn run(space: &Space, asked: Steps, at: Option<&str>) -> Result<Exit, 
     let query = Steps { all: true, limit: asked.limit.or(Some(PAGE)), ..asked };
     let page = pages::ask(space, &query, at).await?;
     let is_whole = !is_exact && !query.brief && query.after.is_none();
-    let calls =
-        match if is_whole { transcript::read(space, query.task, at).await } else { Ok(Default::default()) } {
-            // An older node refuses the field.
-            Err(error) if error.is("invalid") || error.is("unsupported") => Default::default(),
-            calls => calls?,
-        };
+    let calls = if is_whole { transcript::read(space, query.task, at).await? } else { Default::default() };
     write!(out, "{}", table(&page, is_exact, &calls.previews(), paint))?;
     if !calls.is_empty() {
         write!(out, "\n{}", transcript::text(&calls, Some(query.task), paint))?;

@@ -7,7 +7,7 @@ use crate::cli::show::paint::Paint;
 use crate::cli::show::{self, time};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
-use synod_client::verbs::queue::full::{Steps, StepsTranscript as Entry};
+use synod_client::verbs::queue::{Steps, StepsTranscript as Entry};
 use synod_client::{Error, Space};
 use synod_core::machines::amount;
 

@@ -158,5 +158,5 @@ fn urgent(queue: &str, body: Value, unique: Option<String>) -> Push {
 
 /// Cancels a task in favour of another one.
 fn replace(task: u64, by: u64, reason: &str) -> Cancel {
-    Cancel { tasks: vec![task], reason: Some(reason.into()), replaced_by: Some(by) }
+    Cancel { tasks: vec![task], reason: Some(reason.into()), replaced_by: Some(by), ..Default::default() }
 }

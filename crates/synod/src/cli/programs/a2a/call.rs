@@ -157,7 +157,7 @@ impl Steps for Record {
         let (question, to) = (question.into(), Some("caller".into()));
         let options = options.iter().map(|option| (*option).into()).collect();
         space
-            .send(&queue::full::Park {
+            .send(&queue::Park {
                 details,
                 task,
                 fence,

@@ -9,8 +9,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 use synod_client::verbs::agent::Show;
-use synod_client::verbs::auction::BidAttribute;
-use synod_client::verbs::auction::full::Bid;
+use synod_client::verbs::auction::{Bid, BidAttribute};
 use synod_client::{Agent, AuctionCall, Error, Fault};
 
 /// The exit status of a program that does not understand the task (`EX_DATAERR`).
@@ -50,14 +49,7 @@ pub async fn answer(bidder: Arc<Bidder>, session: Agent, ask: AuctionCall) -> An
         Ok(Verdict::Bid(printed)) => match offer(&printed) {
             Ok(offer) => {
                 let cost = offer.exact_cost.clone().unwrap_or_else(|| offer.cost.to_string());
-                let bid = Bid { auction: ask.auction, ..offer };
-                let said = match session.send(&bid).await {
-                    // A council that is not upgraded yet has only whole costs.
-                    Err(error) if error.is("unsupported") => {
-                        session.send(&Bid { exact_cost: None, ..bid }).await
-                    }
-                    said => said,
-                };
+                let said = session.send(&Bid { auction: ask.auction, ..offer }).await;
                 ("bid", said.map(|reply| format!("{cost} (bid {})", reply.bid)))
             }
             Err(why) => ("declined", auctions.decline(ask.auction, &why).await.map(|()| why)),

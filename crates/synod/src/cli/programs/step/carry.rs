@@ -17,7 +17,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use synod_client::steps;
 use synod_client::verbs::fleet::ReserveReply;
-use synod_client::verbs::queue::full::{self as queue, EmitChunk, StepsStep, SuspendWait};
+use synod_client::verbs::queue::{self, EmitChunk, StepsStep, SuspendWait};
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 /// The exit status after a timeout, as that of `timeout`.

@@ -8,7 +8,7 @@ use super::{Branches, SUSPENDED, Step, worker_stops};
 use crate::cli::common::exit::{Exit, Failure};
 use std::time::{Duration, Instant};
 use synod_client::steps;
-use synod_client::verbs::queue::full::{self as queue, StepsStep, SuspendWait};
+use synod_client::verbs::queue::{self, StepsStep, SuspendWait};
 
 /// The record after a hold usually decides.
 const PAGE: u64 = 10;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::HashSet;
 use std::fs;
-use synod_client::verbs::queue::full::{self as queue, StepsStep};
+use synod_client::verbs::queue::{self, StepsStep};
 use synod_client::{Space, doubts, steps};
 
 const VARIABLE: &str = "SYNOD_STEP_KEY";

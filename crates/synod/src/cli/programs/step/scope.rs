@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::{env, fs};
-use synod_client::verbs::queue::full as queue;
+use synod_client::verbs::queue;
 use synod_client::{Error, Space};
 
 /// One line for each [`Failed`].

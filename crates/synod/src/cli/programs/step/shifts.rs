@@ -9,7 +9,7 @@ use crate::cli::common::exit::Failure;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use synod_client::steps;
-use synod_client::verbs::queue::full::{self as queue, StepsStep};
+use synod_client::verbs::queue::{self, StepsStep};
 
 /// One line for each [`Made`].
 const MADE: &str = "made";

@@ -7,7 +7,7 @@ use super::{LATE, Scope, Step};
 use crate::cli::common::exit::Failure;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
-use synod_client::verbs::queue::full::{self as queue, StepsStep};
+use synod_client::verbs::queue::{self, StepsStep};
 use synod_client::{Error, Space, steps::REOPENED};
 
 /// One line for each call of this run.

@@ -6,7 +6,7 @@ use crate::cli::common::exit::{Exit, Failure};
 use rustix::process::{Pid, Signal, kill_process};
 use std::time::Duration;
 use synod_client::verbs::Field;
-use synod_client::verbs::queue::full::{self as queue, StepsStep, SuspendWait};
+use synod_client::verbs::queue::{self, StepsStep, SuspendWait};
 
 /// How long one request waits for news, next to running steps.
 const POLL_MS: u64 = 20_000;
