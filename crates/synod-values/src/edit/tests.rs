@@ -7,6 +7,7 @@ use synod_rig::random::Dice;
 trait Texts {
     fn text(&mut self, length: u64) -> String;
     fn edit(&mut self, text: &str) -> Edit;
+    fn pair(&mut self) -> (String, Edit, Edit);
 }
 
 impl Texts for Dice {
