@@ -137,9 +137,8 @@ impl Fold {
         let paced = || {
             call.limits.iter().find_map(|limit| {
                 let is_busy = busy.contains(limit);
-                let opens = (!is_busy)
-                    .then(|| self.machines.queue.call_opens(*limit, size(call, at), at.now))
-                    .flatten();
+                let opens =
+                    (!is_busy).then(|| self.machines.queue.call_opens(*limit, size(call), at.now)).flatten();
                 (is_busy || opens.is_some())
                     .then(|| (Obstacle::Rate(*limit, opens), self.machines.queue.rate_words(*limit)))
             })
@@ -159,7 +158,7 @@ impl Fold {
             let (limited, out) = (self.is_limited(&call.accounts, at), &mut self.out);
             let hold =
                 self.machines.with_fleet(|fleet| fleet.grant(Call { is_probe, ..call.clone() }, at, out));
-            self.machines.with_queue(|queues| queues.count_call(&call.limits, hold, size(call, at), at.now));
+            self.machines.with_queue(|queues| queues.count_call(&call.limits, hold, size(call), at.now));
             return Admission::Reply(Reserved { hold: Some(hold), limited, ..Reserved::default() });
         };
         let is_cancelling = call.task().is_some_and(|task| self.machines.queue.is_cancelling(task));
@@ -203,9 +202,8 @@ impl Fold {
         };
         if call.because.as_ref() != Some(&because) {
             if let Some(task) = call.task() {
-                let (now, settings, out) = (self.time, self.space.settings.get(), &mut self.out);
-                self.machines
-                    .with_queue(|queues| queues.note_call((task, ticket), &because, now, settings, out));
+                let (now, out) = (self.time, &mut self.out);
+                self.machines.with_queue(|queues| queues.note_call((task, ticket), &because, now, out));
             }
             let call = Call { because: Some(because), paced_by, ..call };
             self.machines.with_fleet(|fleet| fleet.stand_in_line(ticket, call));
@@ -372,7 +370,7 @@ impl Obstacle {
 }
 
 /// For rate limits: the usual tokens of a call, and how many more it may have.
-fn size(call: &Call, at: At) -> (u64, u64) {
+fn size(call: &Call) -> (u64, u64) {
     (call.paced_tokens(), call.spare_tokens())
 }
 

@@ -78,7 +78,6 @@ impl Queues {
 
     pub(super) fn add_labels(
         &mut self,
-        cx: &Context<'_>,
         task: Serial,
         own: &[&str],
         parent: Option<Serial>,

@@ -225,7 +225,6 @@ impl Queues {
         (task, ticket): (Serial, Serial),
         because: &str,
         now: Millis,
-        settings: &Settings,
         out: &mut Out,
     ) {
         self.tables.waiting_calls.put((task, ticket), because.into());

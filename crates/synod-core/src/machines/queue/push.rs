@@ -164,7 +164,7 @@ impl Queues {
             }
         }
         self.add_payers(cx, id, task, origin.map(|origin| origin.parent), out)?;
-        self.add_labels(cx, id, &task.labels, origin.map(|origin| origin.parent))?;
+        self.add_labels(id, &task.labels, origin.map(|origin| origin.parent))?;
         self.guard_repeat(cx, (id, origin.map(|origin| origin.parent)), key_base, out);
         let mut state = self.enter(id, row, cx.now(), out);
         self.recount(id, queue);
