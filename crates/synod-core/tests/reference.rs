@@ -6,8 +6,6 @@ mod listed;
 mod pages;
 #[path = "../examples/sdk/python.rs"]
 mod python;
-#[path = "../examples/sdk/released.rs"]
-mod released;
 #[path = "../examples/sdk/rust.rs"]
 mod rust;
 #[path = "../examples/sdk/specs.rs"]
