@@ -13,6 +13,7 @@ mod idle;
 mod manual;
 mod owners;
 mod recovery;
+mod released;
 mod rig;
 mod slow;
 mod upgrade;
