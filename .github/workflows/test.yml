@@ -27,6 +27,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          # The examples and SDKs of the last release come from the history.
+          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:

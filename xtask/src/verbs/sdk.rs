@@ -25,14 +25,16 @@ const FRAMEWORKS: [&str; 8] = [
 ];
 
 /// The tests that run with the newest frameworks, and the packages for them.
-const NEWEST: [&str; 4] = [
+const NEWEST: [&str; 5] = [
     CHATS,
+    RELEASED,
     "tests/test_durable_langgraph.py",
     "tests/test_durable_openai_agents.py",
     "tests/test_durable_pydantic_ai.py",
 ];
 const NEWEST_PACKAGES: [&str; 2] = ["-r", "sdk/python/requirements-newest.txt"];
 const CHATS: &str = "tests/chats";
+const RELEASED: &str = "tests/released";
 const MONEY: &str = "tests/money";
 const STORAGE: &str = "tests/storage";
 
@@ -81,7 +83,7 @@ pub fn tests(long: bool) -> Tally {
         let mut pytest = python.command("pytest");
         pytest
             .args(FRAMEWORKS.map(|file| format!("--ignore={file}")))
-            .args(["--ignore", CHATS, "--ignore", MONEY, "--ignore", STORAGE]);
+            .args([CHATS, MONEY, RELEASED, STORAGE].map(|folder| format!("--ignore={folder}")));
         suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
     };
     type Part<'a> = &'a (dyn Fn() -> Tally + Sync);

@@ -1,8 +1,8 @@
 //! The areas of the tests. Together they are everything, and nothing is in two of them.
 
 use crate::needs::{
-    CHROMIUM, CLIPPY, CURL, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON, REDIS,
-    RUSTFMT, TUN,
+    CHROMIUM, CLIPPY, CURL, HISTORY, NAMESPACES, NETWORK_TOOLS, NGINX, NODE, Need, PACKERS, PS, PYTHON,
+    REDIS, RUSTFMT, TUN,
 };
 
 /// A part of the tests that can be run by itself.
@@ -41,6 +41,7 @@ impl Step {
             Step::IoThreads | Step::DocTests | Step::Examples => &[],
             Step::Deployment => &[&PYTHON],
             Step::Sdks => &[
+                &HISTORY,
                 &NODE,
                 &PYTHON,
                 &CURL,
