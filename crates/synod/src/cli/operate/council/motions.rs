@@ -167,7 +167,7 @@ pub(super) async fn sign(place: &Place, client: &Client, matches: &ArgMatches) -
     let mut text = format!("carried out at index {}", typed::<Stamped>(reply.clone())?.index);
     if let Some(Command::Members(list)) = motion.of_space() {
         let needs_node =
-            rules(seen).protects_owners() && list.members.iter().any(|it| !roll.members.contains(it));
+            rules(&seen).protects_owners() && list.members.iter().any(|it| !roll.members.contains(it));
         let waits = needs_node || client.follow(list.number).await.is_err();
         reply["changing"] = waits.into();
         if waits {
