@@ -2,6 +2,7 @@
 
     SYNOD=target/debug/synod target/assistant/bin/python sdk/python/tests/isolated.py tests/released/record.py
 
+The SDK for TypeScript must be built.
 The archive has the data directory `node`, with a space for each program, and `known.json`, with what has happened.
 """
 
