@@ -316,7 +316,7 @@ impl Piece {
     /// Starts to renew it in the background.
     pub fn keep(self, agent: &Agent) -> Result<Renewed, Error> {
         let guard = match self.kind.word {
-            "task" => Guard::Task(agent.queue().keep(Task::read(self.grant.clone())?)),
+            "task" => Guard::Task(agent.queue().keep(Task::read(self.grant.clone())?).into()),
             _ => Guard::Job(agent.pipeline().keep(Job::read(self.grant.clone())?)),
         };
         Ok(Renewed { piece: self, agent: agent.clone(), guard })
@@ -325,7 +325,7 @@ impl Piece {
 
 /// The background renewal.
 pub enum Guard {
-    Task(Lease),
+    Task(Box<Lease>),
     Job(Kept),
     Award(Work),
 }
