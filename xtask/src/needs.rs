@@ -122,7 +122,7 @@ pub const NODE: Need = Need {
 };
 
 /// The tests that run in namespaces.
-const ISOLATED: &str = "binary_id(synod::council) & test(/^slow::/) | binary_id(synod::torture) \
+const ISOLATED: &str = "binary_id(synod::council) & test(/^(released|slow)::/) | binary_id(synod::torture) \
      & test(/^(a2a|artefacts|cluster|cluster_faults|full_disk|health|nats|old_disks|overnight|procedures|redis|slow|spaces|steps|tokens|upgrade)::/) \
      - test(a_node_deletes_a_space_) - test(an_address_that_others_cannot_reach) | test(a_full_tmpfs_) | test(sandbox::without_a_network) | test(without_proc::)";
 
