@@ -129,13 +129,14 @@ pub fn read(json: &str, line: usize) -> Result<Line, String> {
     }
     let priority = priority(&raw["priority"])
         .ok_or_else(|| format!("{id} has the priority {}; it is 0 to 4", raw["priority"]))?;
-    let until = &raw["defer_until"];
-    let defer = until.as_str().and_then(stamp::read_any);
-    if defer.is_none() && is_set(until) {
-        return Err(format!(
-            "{id} is deferred until {until}, which is not a time such as 2026-01-31T10:52:00Z"
-        ));
-    }
+    let time = |field: &str| match raw[field].as_str().and_then(stamp::read_any) {
+        None if is_set(&raw[field]) => Err(format!(
+            "{id} has `{field}` {}, which is not a time such as 2026-01-31T10:52:00Z",
+            raw[field]
+        )),
+        time => Ok(time),
+    };
+    let (defer, updated) = (time("defer_until")?, time("updated_at")?);
     let edges = edges(&raw).ok_or_else(|| format!("a dependency of {id} has no `depends_on_id`"))?;
     let (fate, own) =
         if gone { (Fate::Out("tombstones left out"), None) } else { fate(&raw, &status, defer) };
@@ -144,7 +145,7 @@ pub fn read(json: &str, line: usize) -> Result<Line, String> {
         fate,
         priority,
         defer,
-        updated: raw["updated_at"].as_str().and_then(stamp::read_any),
+        updated,
         cut: edges.is_empty() && raw["dependency_count"].as_u64().is_some_and(|count| count > 0),
         edges,
         going: matches!(&*status, "in_progress" | "hooked"),
@@ -275,8 +276,16 @@ mod tests {
     }
 
     #[test]
+    fn a_time_that_cannot_be_read_is_an_error() {
+        for field in ["defer_until", "updated_at"] {
+            let said = read(&format!(r#"{{"id":"a","title":"t","{field}":1769856720}}"#), 1).err();
+            assert!(said.is_some_and(|it| it.contains(field) && it.contains("not a time")), "{field}");
+        }
+    }
+
+    #[test]
     fn the_title_comes_before_what_is_long() {
-        let text = r#"{"description":"long","id":"a","metadata":{"n":1.10},"priority":"P1","title":"t","notes":"","updated_at":"x","status":"qa"}"#;
+        let text = r#"{"description":"long","id":"a","metadata":{"n":1.10},"priority":"P1","title":"t","notes":"","updated_at":"2026-01-31","status":"qa"}"#;
         let Ok(Line::Issue(_, issue)) = read(text, 1) else { panic!() };
         assert_eq!(
             issue.body,
