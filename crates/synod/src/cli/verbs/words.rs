@@ -299,7 +299,7 @@ mod tests {
                 "queue push-all q [{\"body\":1},{\"body\":2}]",
                 r#"{"queue":"q","tasks":[{"body":1},{"body":2}]}"#,
             ),
-            ("queue push_all q {\"body\":1}", r#"{"queue":"q","tasks":[{"body":1}]}"#),
+            ("queue push-all q {\"body\":1}", r#"{"queue":"q","tasks":[{"body":1}]}"#),
             ("queue finish 7 8 --result-base64 AAE=", r#"{"task":7,"fence":8,"result_base64":"AAE="}"#),
             (
                 "journal append order-1 Placed {\"n\":1.10} Paid [3]",
