@@ -16,9 +16,12 @@ use std::time::{Duration, Instant};
 /// How long a node may take to start.
 const START_MAX: Duration = Duration::from_secs(30);
 
-/// The names of all examples of a workspace.
-pub fn names(workspace: &Path) -> Vec<String> {
-    let folders = std::fs::read_dir(workspace.join("examples")).into_iter().flatten().flatten();
+/// The example that always runs under faults too.
+const REHEARSED: &str = "review-pipeline";
+
+/// The names of all examples.
+fn names() -> Vec<String> {
+    let folders = std::fs::read_dir(root().join("examples")).into_iter().flatten().flatten();
     let mut names: Vec<String> = folders
         .filter(|folder| folder.path().join("Cargo.toml").is_file())
         .filter_map(|folder| folder.file_name().into_string().ok())
@@ -29,19 +32,20 @@ pub fn names(workspace: &Path) -> Vec<String> {
 
 /// Runs the example with this name.
 pub fn run(args: &[String]) -> Outcome {
-    let names = names(&root());
+    let names = names();
     let [name] = args else { return Err(format!("name one example: {}", names.join(", "))) };
     if !names.contains(name) {
         return Err(format!("no example named `{name}`; choose one of {}", names.join(", ")));
     }
     build()?;
-    play(&root(), &built(), name, run::run)
+    play(name, run::run)
 }
 
-/// Runs and rehearses all examples, which are built. Only the output of a failure is shown.
-pub fn tests() -> Tally {
-    let both = |name: &String| one(play(&root(), &built(), name, run::captured)) + one(rehearse(name));
-    names(&root()).iter().map(both).sum()
+/// Runs all examples, which are built, and rehearses one; with `long`, all. Only the output of a failure is shown.
+pub fn tests(long: bool) -> Tally {
+    let names = names();
+    let rehearsed = names.iter().filter(|name| long || *name == REHEARSED).map(|name| rehearse(name));
+    names.iter().map(|name| play(name, run::captured)).chain(rehearsed).map(one).sum()
 }
 
 /// Builds the node and all examples. With `--examples`, dependencies have the features of the tests, and are not built again.
@@ -49,10 +53,10 @@ pub fn build() -> Outcome {
     run::run(&mut cargo(&["build", "--quiet", "--profile=test", "--workspace", "--bins", "--examples"]))
 }
 
-/// Runs an example of a workspace, whose programs are in the folder `built`.
-pub fn play(workspace: &Path, built: &Path, name: &str, run: fn(&mut Command) -> Outcome) -> Outcome {
-    let package = format!("synod-example-{name}");
-    let node = Node::start(&built.join("synod"), &serve_args(workspace, name)?)?;
+/// Runs a built example.
+fn play(name: &str, run: fn(&mut Command) -> Outcome) -> Outcome {
+    let (package, built) = (format!("synod-example-{name}"), built());
+    let node = Node::start(&built.join("synod"), &serve_args(name)?)?;
     run(Command::new(built.join(&package)).env("SYNOD_DATA", &node.data).env_remove("SYNOD_URL"))
 }
 
@@ -65,8 +69,8 @@ fn rehearse(name: &str) -> Outcome {
 }
 
 /// Further arguments of `synod serve`: `serve = ["--arg"]` under `[package.metadata.synod]` in the manifest of the example.
-fn serve_args(workspace: &Path, name: &str) -> Result<Vec<String>, String> {
-    let path = workspace.join("examples").join(name).join("Cargo.toml");
+fn serve_args(name: &str) -> Result<Vec<String>, String> {
+    let path = root().join("examples").join(name).join("Cargo.toml");
     let text = std::fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(read_args(&text))
 }
@@ -126,7 +130,12 @@ impl Drop for Node {
 
 #[cfg(test)]
 mod tests {
-    use super::read_args;
+    use super::{REHEARSED, names, read_args};
+
+    #[test]
+    fn the_rehearsed_example_exists() {
+        assert!(names().iter().any(|name| name == REHEARSED));
+    }
 
     #[test]
     fn arguments_of_the_node_are_read_from_the_manifest() {

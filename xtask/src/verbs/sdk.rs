@@ -13,16 +13,17 @@ const PYTHON: &str = "sdk/python";
 pub const TYPESCRIPT: &str = "sdk/typescript";
 
 /// The Python tests that run agent frameworks, and therefore get a namespace without a network.
-const FRAMEWORKS: [&str; 8] = [
+const FRAMEWORKS: [&str; 6] = [
     "tests/test_a2a_clients.py",
     "tests/test_a2a_frameworks.py",
     "tests/test_a2a_outwards.py",
     "tests/test_durable_killed.py",
-    "tests/test_durable_langgraph.py",
-    "tests/test_durable_openai_agents.py",
     "tests/test_durable_pydantic_ai.py",
     "tests/test_frameworks.py",
 ];
+
+/// Those that run with the oldest frameworks only at full size. [`NEWEST`] has them too.
+const REPEATED: [&str; 2] = ["tests/test_durable_langgraph.py", "tests/test_durable_openai_agents.py"];
 
 /// The tests that run with the newest frameworks, and the packages for them.
 const NEWEST: [&str; 5] = [
@@ -81,9 +82,12 @@ pub fn tests(long: bool) -> Tally {
     };
     let pytest = |selection: &str| {
         let mut pytest = python.command("pytest");
-        pytest
-            .args(FRAMEWORKS.map(|file| format!("--ignore={file}")))
-            .args([CHATS, MONEY, RELEASED, STORAGE].map(|folder| format!("--ignore={folder}")));
+        pytest.args(
+            [&FRAMEWORKS[..], &NEWEST, &[MONEY, STORAGE]]
+                .concat()
+                .iter()
+                .map(|path| format!("--ignore={path}")),
+        );
         suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
     };
     type Part<'a> = &'a (dyn Fn() -> Tally + Sync);
@@ -93,7 +97,7 @@ pub fn tests(long: bool) -> Tally {
     let parts: [Part<'_>; 6] = [
         &|| pytest("not neo4j"),
         &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
-        &|| isolated(&python, &FRAMEWORKS, false),
+        &|| isolated(&python, &[&FRAMEWORKS[..], if long { &REPEATED } else { &[] }].concat(), false),
         &|| chats(false),
         &|| side_by_side(&late, 2, |part| part()),
         &|| pytest("neo4j"),
@@ -102,11 +106,13 @@ pub fn tests(long: bool) -> Tally {
 }
 
 fn set_up() -> Result<Python, String> {
+    build_typescript().and_then(|()| environments())
+}
+
+/// Installs and compiles the SDK for TypeScript, unless that is done.
+pub fn build_typescript() -> Outcome {
     install(TYPESCRIPT)?;
-    if !is_built() {
-        npm(&["run", "--silent", "build"])?;
-    }
-    environments()
+    if is_built() { Ok(()) } else { npm(&["run", "--silent", "build"]) }
 }
 
 /// Whether the SDK for TypeScript was compiled after the last change of its files.
@@ -161,9 +167,7 @@ fn lint(python: &Python) -> Tally {
 
 /// Runs the adapters with the newest frameworks and real clients. With `long`, at full size.
 pub fn chats(long: bool) -> Tally {
-    let built =
-        install(TYPESCRIPT).and_then(|()| if long { npm(&["run", "--silent", "build"]) } else { Ok(()) });
-    match built.and_then(|()| Python::new(&target().join("assistant"), &NEWEST_PACKAGES)) {
+    match build_typescript().and_then(|()| Python::new(&target().join("assistant"), &NEWEST_PACKAGES)) {
         Ok(python) => isolated(&python, &NEWEST, long),
         Err(error) => one(Err(error)),
     }

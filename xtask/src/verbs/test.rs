@@ -1,7 +1,7 @@
 //! `test`: runs all tests, or those of some [areas]. The last line is `N passed, N failed, N skipped`.
 //!
 //! ```text
-//!   set-up ─▶ build ─▶ the areas with Rust tests, one by one ─▶ the other areas, two at a time
+//!   set-up ─▶ build ─▶ `core` and `latency`, one by one ─▶ the other areas, two at a time
 //!                      in idle time: the build of chain and `lints`; with --ci also `check` and `platforms --host`
 //! ```
 //!
@@ -23,10 +23,17 @@ use super::{chain, console, example, sdk};
 use crate::needs::{self, ALLOW_SKIPS, CC, GIT, Need};
 use crate::run::{self, Outcome, Tally, cargo, spoken};
 use crate::tools::{DENY, MDBOOK, NEXTEST, Tool};
-use areas::{AREAS, Area, CLUSTER, CORE, LINTS};
+use areas::{AREAS, Area, CORE, Turn};
 use runner::{Runner, Size};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
+
+/// What CI runs in addition to the areas.
+const OF_CI: [(Turn, &str, &[&str]); 3] = [
+    (Turn::Shared, "clients", &["test", "clients", "core"]),
+    (Turn::Idle, "check", &["check"]),
+    (Turn::Idle, "platforms", &["platforms", "--host"]),
+];
 
 /// What to run.
 struct Plan {
@@ -61,7 +68,7 @@ pub fn run(args: &[String]) -> Outcome {
 fn ahead() -> Outcome {
     [NEXTEST, DENY, MDBOOK].iter().try_for_each(Tool::provide)?;
     [console::FOLDER, "chain"].into_iter().try_for_each(sdk::install)?;
-    provide_nats().and_then(|()| sdk::provide())
+    provide_nats().and_then(|()| sdk::provide()).and_then(|()| clients::install(true))
 }
 
 impl Plan {
@@ -104,24 +111,25 @@ impl Plan {
             spoken(start.elapsed())
         );
         let has = |step| self.areas.iter().any(|area| area.steps.contains(&step)) && !runner.lacks(step);
-        // Otherwise both would install into one folder at the same time.
-        if has(Step::Sdks) && has(Step::Packages) {
-            sdk::install(sdk::TYPESCRIPT)?;
+        // Otherwise several areas would build the SDK for TypeScript at the same time.
+        if [Step::Lints, Step::Sdks, Step::Packages].into_iter().any(has) {
+            sdk::build_typescript()?;
         }
         let has_chain = has(Step::Chain);
         Ok(std::thread::scope(|scope| {
             let idle = scope.spawn(|| {
                 has_chain.then(chain::build_in_idle_time);
-                let checks = [&["check"][..], &["platforms", "--host"]].into_iter().filter(|_| self.is_ci);
-                checks.map(|args| job::run_in_idle_time(args[0], args)).sum()
+                self.jobs(Turn::Idle).iter().map(|(name, args)| job::run_in_idle_time(name, args)).sum()
             });
-            self.jobs() + idle.join().unwrap_or(Tally::FAILED)
+            let run =
+                |turn, lanes| side_by_side(&self.jobs(turn), lanes, |(name, args)| job::run(name, args));
+            run(Turn::Alone, 1) + run(Turn::Shared, 2) + idle.join().unwrap_or(Tally::FAILED)
         }))
     }
 
     fn build(&self) -> Outcome {
         let is_core = self.areas.iter().all(|area| area.name == CORE.name);
-        if self.areas.iter().any(|area| area.filter().is_some()) {
+        if self.areas.iter().any(|area| area.usual_filter().is_some()) {
             NEXTEST.provide()?;
             run::run(cargo(&["test", "--no-run", "--quiet"]).args(runner::targets(is_core)))?;
             if !is_core {
@@ -131,23 +139,13 @@ impl Plan {
         if is_core { Ok(()) } else { example::build() }
     }
 
-    fn jobs(&self) -> Tally {
-        // Some Rust tests limit a latency, so no other area runs next to them.
-        let (mut alone, mut paired) = (Vec::new(), Vec::new());
-        for area in &self.areas {
-            let args = vec!["test", if self.size == Size::Quick { "--quick" } else { area.name }];
-            if area.filter().is_some() { &mut alone } else { &mut paired }.push((area.name, args));
-        }
-        paired.extend(self.is_ci.then(|| ("clients", vec!["test", "clients", "core"])));
-        let run = |(name, args): &(&str, Vec<&str>)| job::run(name, args);
-        // The linters build the SDK for TypeScript, which the other areas build or use too.
-        let lints = paired.extract_if(.., |(name, _)| *name == LINTS).next();
-        let last: Vec<_> = alone.pop_if(|(name, _)| *name == CLUSTER).into_iter().chain(lints).collect();
-        let by_priority = |job: &(&str, Vec<&str>)| match job {
-            (LINTS, args) => job::run_in_idle_time(LINTS, args),
-            _ => run(job),
+    /// The name and the arguments of each job with this turn.
+    fn jobs(&self, turn: Turn) -> Vec<(&'static str, Vec<&'static str>)> {
+        let of_area = |area: &&Area| {
+            (area.name, vec!["test", if self.size == Size::Quick { "--quick" } else { area.name }])
         };
-        side_by_side(&alone, 1, run) + side_by_side(&last, 2, by_priority) + side_by_side(&paired, 2, run)
+        let of_ci = OF_CI.iter().filter(|job| self.is_ci && job.0 == turn).map(|job| (job.1, job.2.to_vec()));
+        self.areas.iter().filter(|area| area.turn == turn).map(of_area).chain(of_ci).collect()
     }
 }
 

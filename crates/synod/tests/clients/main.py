@@ -38,11 +38,9 @@ CHECKS: dict[Callable[[World], None], list[str]] = {
     fleets.mixed: ["claude-code"],
 }
 NAMED = {check.__name__: check for check in CHECKS}
-# What CI runs. The guide takes minutes with the other clients.
+# What CI runs, with the only client that it installs.
 CORE: dict[Callable[[World], None], list[str]] = {
-    turns.notices: CHECKS[turns.notices],
-    turns.approval: [*USUAL],
-    fleets.guide: ["claude-code"],
+    check: ["claude-code"] for check in (turns.notices, turns.approval, fleets.guide)
 }
 LIMIT_S = 1800
 

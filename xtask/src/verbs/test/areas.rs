@@ -17,12 +17,24 @@ pub struct Area {
     /// What its Rust tests need.
     pub needs: &'static [&'static Need],
     pub steps: &'static [Step],
+    pub turn: Turn,
+}
+
+/// When an area runs. Areas with the same turn begin in the order of [`AREAS`], so the longest come first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Turn {
+    /// First, with no other area next to it.
+    Alone,
+    /// Next to another area, because its tests often wait.
+    Shared,
+    /// At the lowest priority, because it only computes.
+    Idle,
 }
 
 /// Checks that are not one run of nextest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// The tests of both protocols again, on nodes that serve no socket on a loop.
+    /// The tests of both protocols again, or a sample of them, on nodes that serve no socket on a loop.
     IoThreads,
     /// The files for Compose and Kubernetes, against their schemas.
     Deployment,
@@ -59,7 +71,8 @@ impl Step {
     }
 }
 
-const EMPTY: Area = Area { name: "", about: "", programs: &[], others: None, needs: &[], steps: &[] };
+const EMPTY: Area =
+    Area { name: "", about: "", programs: &[], others: None, needs: &[], steps: &[], turn: Turn::Shared };
 
 /// The area that plain `cargo test` runs.
 pub const CORE: &Area = &AREAS[0];
@@ -67,8 +80,13 @@ pub const CORE: &Area = &AREAS[0];
 /// The area that needs the server of NATS.
 pub const CLUSTER: &str = "cluster";
 
-/// The area that runs in the idle time of the one before it.
-pub const LINTS: &str = "lints";
+/// The area of the tests that must run alone.
+const LATENCY: &str = "latency";
+
+/// Those tests, as the settings of nextest name them.
+pub fn alone() -> &'static str {
+    include_str!("../../../../.config/nextest.toml").split("'''").nth(1).unwrap_or_default()
+}
 
 pub const AREAS: &[Area] = &[
     Area {
@@ -78,15 +96,29 @@ pub const AREAS: &[Area] = &[
         // Only what `cargo test` builds is built for this area.
         others: Some("all()"),
         steps: &[Step::DocTests],
+        turn: Turn::Alone,
         ..EMPTY
     },
     Area {
-        name: "tools",
-        about: "unit tests of the crates that `cargo test` leaves out, and the text rules",
-        others: Some(
-            "package(xtask) | package(synod-nats) | package(synod-peers) | package(synod-example-*)",
-        ),
-        needs: &[&PS],
+        name: LATENCY,
+        about: "the tests of the areas below that limit a time, and so must run alone",
+        needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
+        turn: Turn::Alone,
+        ..EMPTY
+    },
+    Area {
+        name: "sdk",
+        about: "the SDKs for Python and TypeScript; runs on small disks, and backups to S3",
+        steps: &[Step::Sdks],
+        ..EMPTY
+    },
+    Area {
+        name: CLUSTER,
+        about: "Raft, NATS and councils; lost machines, slow links and full disks",
+        programs: &["council", "torture"],
+        others: Some("binary_id(synod-log::tmpfs)"),
+        needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
+        steps: &[Step::Deployment],
         ..EMPTY
     },
     Area {
@@ -111,35 +143,36 @@ pub const AREAS: &[Area] = &[
         needs: &[&NODE, &PYTHON],
         ..EMPTY
     },
-    Area {
-        name: CLUSTER,
-        about: "Raft, NATS and councils; lost machines, slow links and full disks",
-        programs: &["council", "torture"],
-        others: Some("binary_id(synod-log::tmpfs)"),
-        needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
-        steps: &[Step::Deployment],
-    },
-    Area {
-        name: LINTS,
-        about: "linters and type checkers of Python and TypeScript",
-        steps: &[Step::Lints],
-        ..EMPTY
-    },
-    Area {
-        name: "sdk",
-        about: "the SDKs for Python and TypeScript; runs on small disks, and backups to S3",
-        steps: &[Step::Sdks],
-        ..EMPTY
-    },
+    Area { name: "console", about: "the web console, in a browser", steps: &[Step::Console], ..EMPTY },
     Area {
         name: "packages",
         about: "wheel, npm packages, archive, and installing from git",
         steps: &[Step::Packages],
         ..EMPTY
     },
-    Area { name: "examples", about: "the examples, also under faults", steps: &[Step::Examples], ..EMPTY },
-    Area { name: "console", about: "the web console, in a browser", steps: &[Step::Console], ..EMPTY },
+    Area {
+        name: "examples",
+        about: "the examples, one of them also under faults",
+        steps: &[Step::Examples],
+        ..EMPTY
+    },
     Area { name: "chain", about: "the workspace `chain`", steps: &[Step::Chain], ..EMPTY },
+    Area {
+        name: "tools",
+        about: "unit tests of the crates that `cargo test` leaves out, and the text rules",
+        others: Some(
+            "package(xtask) | package(synod-nats) | package(synod-peers) | package(synod-example-*)",
+        ),
+        needs: &[&PS],
+        ..EMPTY
+    },
+    Area {
+        name: "lints",
+        about: "linters and type checkers of Python and TypeScript",
+        steps: &[Step::Lints],
+        turn: Turn::Idle,
+        ..EMPTY
+    },
 ];
 
 /// The area with this name; the error lists all.
@@ -160,6 +193,15 @@ impl Area {
         let programs = self.programs.iter().map(|name| format!("binary_id(synod::{name})"));
         let all: Vec<String> = programs.chain(self.others.map(str::to_owned)).collect();
         (!all.is_empty()).then(|| all.join(" | "))
+    }
+
+    /// The same at the usual size, at which the tests that must run alone have an area of their own.
+    pub fn usual_filter(&self) -> Option<String> {
+        match self.name {
+            LATENCY => Some(format!("kind(test) & ({})", alone())),
+            _ if self.turn == Turn::Alone => self.filter(),
+            _ => self.filter().map(|all| format!("({all}) - ({})", alone())),
+        }
     }
 
     /// What its Rust tests and its steps need.

@@ -5,7 +5,7 @@
 
 use super::areas::{self, CLUSTER, CORE, Step};
 use super::runner::{Runner, Size, provide_nats, targets};
-use super::{job, one};
+use super::{clients, job, one};
 use crate::needs::{self, CC, GIT, HISTORY};
 use crate::run::{self, Outcome, Tally, cargo, git, root, target};
 use crate::tools::NEXTEST;
@@ -65,6 +65,8 @@ const PARTS: &[Part] = &[
         Work::Check(|| (sdk::money(true).failed == 0).then_some(()).ok_or_else(String::new)),
     ),
     Part("storage", "sdk", Work::Check(sdk::storage_at_length)),
+    Part("examples", "examples", Work::Step(Step::Examples)),
+    Part("clients", "core", Work::Check(|| example::build().and_then(|()| clients::run(&[])))),
     Part("messages", "core", Work::Check(|| bench::run(&["messages".into(), "--check".into()]))),
 ];
 

@@ -59,7 +59,7 @@ impl Runner {
             return one(check::tidy(&[])) + self.nextest(&format!("not ({SLOW})"), targets(true), &[]);
         }
         tally += area
-            .filter()
+            .usual_filter()
             .map(|filter| self.nextest(&filter, targets(area.name == CORE.name), &[]))
             .unwrap_or_default();
         tally + area.steps.iter().map(|step| self.step(*step)).sum()
@@ -78,9 +78,9 @@ impl Runner {
         let start = Instant::now();
         let tally = match step {
             Step::IoThreads => {
-                // The comparison with Redis takes as long as all the others, and has just run with the usual threads.
-                let rest = if self.size == Size::Long { "none()" } else { "test(random_sequences_)" };
-                let filter = format!("(binary_id(synod::http) | binary_id(synod::redis)) - {rest}");
+                let sample = format!("test(/^(plain|waits)::/) - ({})", super::areas::alone());
+                let chosen = if self.size == Size::Long { "all()" } else { &sample };
+                let filter = format!("(binary_id(synod::http) | binary_id(synod::redis)) & ({chosen})");
                 self.nextest(&filter, targets(false), &[("SYNOD_IO_THREADS", "1".into())])
             }
             Step::DocTests => counted(&mut cargo(&["test", "--doc", "--quiet"])),
@@ -88,7 +88,7 @@ impl Runner {
             Step::Sdks => sdk::tests(self.size == Size::Long),
             Step::Packages => one(package::pack("debug")),
             Step::Deployment => one(deployment::check()),
-            Step::Examples => example::tests(),
+            Step::Examples => example::tests(self.size == Size::Long),
 
             Step::Console => console::tests(),
             Step::Chain => chain::tests(),
