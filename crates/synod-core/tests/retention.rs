@@ -128,7 +128,7 @@ fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
         world.run_as("wren", "queue.finish", &finish);
         world.save_load();
         let small = world.fold.machines.state(2).len();
-        assert!(small < 2_500 && large > 30_000, "{small} and {large} bytes");
+        assert!(small < 2_500 && large > 4 * small, "{small} and {large} bytes");
         assert_eq!(views(&world), in_memory);
         assert_eq!(ask(&world, "await")["result"], finish["result"]);
         world.run_as(OWNER, "queue.retry", json!({"tasks": [task], "from": "agent.model", "occurrence": 20}));

@@ -18,7 +18,7 @@ pub const ROWS: &[Row] = &[
     ("owner/tired", "queue.claim", r#"{"queue":"hard"}"#, Code::Held, "failed 5 times in a row and cannot claim for a while; claim again in 1 s"),
     ("owner/tired", "pipeline.take", r#"{"pipeline":"hard"}"#, Code::Held, "failed 5 times in a row"),
     ("owner/tired", "topic.fetch", r#"{"group":"hard"}"#, Code::Held, "failed 5 times in a row"),
-    ("owner/x", "space.txn", r#"{"commands":[{"queue.attend":{"process":1,"wait_ms":1}}]}"#, Code::Unsupported, "command 1 (queue.attend): `attend` needs"),
+    ("owner/x", "space.txn", r#"{"commands":[{"queue.attend":{"process":1,"wait_ms":1}}]}"#, Code::Unsupported, "command 1 (queue.attend): `attend` cannot wait"),
     ("owner/heron", "queue.extend", r#"{"task":$task,"fence":1}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
     ("owner/heron", "queue.extend", r#"{"task":999,"fence":1}"#, Code::NotFound, "there is no task 999"),
     ("owner/x", "queue.finish", r#"{"task":$task,"fence":$fence}"#, Code::Stale, "it is leased to `heron` and you are `x`"),
