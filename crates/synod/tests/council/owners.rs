@@ -73,7 +73,13 @@ fn mistakes_in_setting_up_are_explained() {
         r#"ledger.issue {"ledger":"credits","to":"bo","amount":5}"#,
     );
     assert_eq!(council.json("ada", &format!("council sign --yes {motion}"))["missing"], 2);
-    council.fails("ada", r#"council propose command space.upgrade {"to":60}"#, "would stop its node");
+    for to in [20, 60] {
+        council.fails(
+            "ada",
+            &format!(r#"council propose command space.upgrade {{"to":{to}}}"#),
+            "would stop the node",
+        );
+    }
     let admit = format!("council admit {}", stranger["card"].as_str().unwrap());
     council.fails("bo", &admit, "begins with `bo/`");
     council.json("ada", &admit);

@@ -119,7 +119,8 @@ pub const AREAS: &[Area] = &[
         others: Some("binary_id(synod-log::tmpfs)"),
         needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
         steps: &[Step::Deployment],
-        ..EMPTY
+        // Its nodes keep two cores busy, and must answer each other in time.
+        turn: Turn::Alone,
     },
     Area {
         name: "cli",
@@ -199,7 +200,7 @@ impl Area {
     pub fn usual_filter(&self) -> Option<String> {
         match self.name {
             LATENCY => Some(format!("kind(test) & ({})", alone())),
-            _ if self.turn == Turn::Alone => self.filter(),
+            name if name == CORE.name => self.filter(),
             _ => self.filter().map(|all| format!("({all}) - ({})", alone())),
         }
     }
