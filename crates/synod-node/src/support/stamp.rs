@@ -22,8 +22,11 @@ pub fn read(text: &str) -> Option<u64> {
 }
 
 /// Parses a time as ISO 8601 and its relatives write it: with any offset, or without one (then UTC), also a date alone.
+///
+/// The name of a zone needs its offset, or the time would be taken for UTC.
 pub fn read_any(text: &str) -> Option<u64> {
-    let pieces = Pieces::parse(text).ok()?;
+    let pieces =
+        Pieces::parse(text).ok().filter(|it| it.offset().is_some() || it.time_zone_annotation().is_none())?;
     let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
     let at = pieces.to_numeric_offset().unwrap_or(Offset::UTC).to_timestamp(local).ok()?;
     at.as_millisecond().try_into().ok()
@@ -66,5 +69,6 @@ mod tests {
         }
         assert_eq!(read_any("2026-01-31"), Some(1_769_817_600_000));
         assert_eq!(["tomorrow", "", "0001-01-01T00:00:00Z", "2026-13-01"].map(read_any), [None; 4]);
+        assert_eq!(read_any("2026-01-31T19:52[Asia/Tokyo]"), None);
     }
 }

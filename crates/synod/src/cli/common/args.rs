@@ -92,7 +92,8 @@ pub fn milliseconds(name: &str, word: &str) -> Result<u64, Failure> {
 /// Milliseconds from `1500`, or from a duration such as `250ms`, `30s`, `1h30m` or `1d`.
 pub fn span(word: &str) -> Option<u64> {
     // Without a unit at its end, jiff would read the time of day `10:52:00` as a duration.
-    if !word.ends_with(char::is_alphabetic) {
+    // It would also take the comma of `3,600s` for a decimal point.
+    if !word.ends_with(char::is_alphabetic) || word.contains(',') {
         return word.parse().ok();
     }
     let span = word.parse::<Span>().ok()?.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?;

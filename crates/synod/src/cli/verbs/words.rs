@@ -343,6 +343,7 @@ mod tests {
             ("1.5s", Some(1_500)),
             ("x", None),
             ("1mo", None),
+            ("3,600s", None),
             ("500us", None),
             ("10:52:00", None),
             ("-1s", None),
