@@ -1,7 +1,7 @@
 //! `test`: runs all tests, or those of some [areas]. The last line is `N passed, N failed, N skipped`.
 //!
 //! ```text
-//!   set-up ─▶ build ─▶ `core`, `latency` and `cluster`, one by one ─▶ the other areas, two at a time
+//!   set-up ─▶ build ─▶ `core`, `latency`, `cluster` and `cli`, one by one ─▶ the other areas, two at a time
 //!                      in idle time: the build of chain and `lints`; with --ci also `check` and `platforms --host`
 //! ```
 //!

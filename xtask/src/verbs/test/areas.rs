@@ -23,7 +23,7 @@ pub struct Area {
 /// When an area runs. Areas with the same turn begin in the order of [`AREAS`], so the longest come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// First, with no other area next to it.
+    /// First, with no other area next to it: its tests keep two cores busy, or depend on time.
     Alone,
     /// Next to another area, because its tests often wait.
     Shared,
@@ -119,7 +119,7 @@ pub const AREAS: &[Area] = &[
         others: Some("binary_id(synod-log::tmpfs)"),
         needs: &[&PYTHON, &NETWORK_TOOLS, &NAMESPACES, &TUN],
         steps: &[Step::Deployment],
-        // Its nodes keep two cores busy, and must answer each other in time.
+
         turn: Turn::Alone,
     },
     Area {
@@ -127,6 +127,7 @@ pub const AREAS: &[Area] = &[
         about: "the command line, the guide and the demos",
         programs: &["bench", "cli", "demo", "guide"],
         needs: &[&CURL, &NODE, &PS, &PYTHON, &REDIS, &NETWORK_TOOLS, &NAMESPACES],
+        turn: Turn::Alone,
         ..EMPTY
     },
     Area {
