@@ -44,6 +44,7 @@ mod react;
 mod request;
 mod runs;
 mod space;
+mod stop;
 mod stored;
 pub(crate) mod succession;
 mod task_keys;
@@ -53,7 +54,7 @@ pub mod why;
 use crate::causes::Causes;
 use crate::effects::Effects;
 use crate::effort::Effort;
-use crate::entry::{Digest, Entry, Unreadable};
+use crate::entry::Digest;
 use crate::fold::succession::Succession;
 use crate::ids::{Epoch, Index, Millis, Serial, Timestamp};
 use crate::lineage::Lineage;
@@ -74,9 +75,9 @@ pub(crate) use deferred::PayloadAliases;
 pub(crate) use opened::opens_epoch;
 use opened::{Decoded, Opened, open};
 use std::collections::{BTreeSet, VecDeque};
-use std::fmt;
+pub use stop::{Stop, read_entry};
 
-/// The fold version that this binary writes. It also folds all older ones.
+/// The fold version that this binary writes. It also folds those of earlier releases.
 pub const FOLD_VERSION: u16 = Rules::NEWEST.version();
 
 /// The maximum depth of reactions to reactions within one entry.
@@ -84,68 +85,6 @@ const REACTIONS_DEEP: usize = 8;
 
 /// How many outcome digests are kept, to compare them with those in entries.
 const DIGESTS_KEPT: usize = 64;
-
-/// Why the fold stops. Each reason is final: continuing would make this replica diverge.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Stop {
-    /// The entry was written by a newer binary.
-    Newer(u16),
-    /// The entry was written by a build between two releases.
-    Unreleased(u16),
-    /// The writer of the entry computed other outcomes at this index than this fold.
-    Diverged {
-        /// The index.
-        at: Index,
-        /// What this fold computed.
-        ours: Digest,
-        /// The digest in the entry.
-        theirs: Digest,
-    },
-}
-
-impl fmt::Display for Stop {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Stop::Newer(version) => {
-                write!(
-                    f,
-                    "the log uses fold version {version}, and this binary supports up to {FOLD_VERSION}; upgrade synod"
-                )
-            }
-            Stop::Unreleased(version) => {
-                let known = Rules::ALL.map(|rules| rules.version().to_string()).join(", ");
-                write!(
-                    f,
-                    "the log uses fold version {version}, which no release has written (known: {known}); open this data with the build that wrote it, or restore a backup of a release"
-                )
-            }
-            Stop::Diverged { at, .. } => {
-                write!(
-                    f,
-                    "this node computed other outcomes than the log records up to index {at}; do not change the data directory, and check it with `synod log verify`"
-                )
-            }
-        }
-    }
-}
-
-impl std::error::Error for Stop {}
-
-/// Parses an entry, and finds the rules that it names. `None` if it is malformed.
-#[inline]
-pub fn read_entry(bytes: &[u8]) -> Result<Option<(Entry<'_>, Rules)>, Stop> {
-    let entry = match Entry::parse(bytes) {
-        Ok(entry) => entry,
-        Err(Unreadable::Newer(version)) => return Err(Stop::Newer(version)),
-        Err(Unreadable::Malformed(_)) => return Ok(None),
-    };
-    let version = entry.header.fold_version;
-    match Rules::of(version.into()) {
-        Some(rules) => Ok(Some((entry, rules))),
-        None if version > FOLD_VERSION => Err(Stop::Newer(version)),
-        None => Err(Stop::Unreleased(version)),
-    }
-}
 
 record! {
     /// Identity of the space, from its first request.
