@@ -107,6 +107,9 @@ fn work(world: &mut World) -> Value {
     held
 }
 
+const CHANGED_BY_THE_END: [&str; 10] =
+    ["state", "at", "ended", "holder", "fence", "held_since", "result", "done_by", "index", "time"];
+
 #[test]
 fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
     let mut world = World::new();
@@ -114,10 +117,15 @@ fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
     let task = world.run_as(OWNER, "queue.push", &push)["task"].take();
     let ask = |world: &World, verb: &str| world.asked(&format!("queue.{verb}"), json!({"task": task}));
     let views = |world: &World| {
-        let (steps, tree) = (ask(world, "steps")["steps"].take(), ask(world, "tree")["tasks"][0].take());
+        let mut rows = [ask(world, "show"), ask(world, "tree")["tasks"][0].take()];
+        for row in &mut rows {
+            row.as_object_mut().unwrap().retain(|field, _| !CHANGED_BY_THE_END.contains(&field.as_str()));
+        }
         let mut chunks = ask(world, "output")["records"].as_array().unwrap().clone();
         chunks.retain(|record| record["kind"] == "chunk");
-        (steps, chunks, ["steps", "usage", "total", "costliest"].map(|field| tree[field].clone()))
+        let mut because = ask(world, "why")["because"].as_array().unwrap().clone();
+        because.retain(|line| !["lease", "finished by"].iter().any(|it| line.as_str().unwrap().contains(it)));
+        (ask(world, "steps")["steps"].take(), chunks, rows, because)
     };
     // The second round goes on from the sealed records of the first.
     for kept in [Value::Null, json!(19)] {

@@ -15,6 +15,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
+from sample import pytest_addoption, pytest_collection_modifyitems  # noqa: F401
 
 from synod import Client
 

@@ -40,6 +40,7 @@ def agent() -> Iterator[Agent]:
         yield agent
 
 
+@pytest.mark.sample(1)
 @bridges
 def test_a_response_that_is_cut_off_means_unavailable(client: Client, agent: Agent, bridge: str) -> None:
     reply = json.dumps({"result": {"message": {"parts": [{"text": 'é"}}}}'}]}}}, ensure_ascii=False).encode()

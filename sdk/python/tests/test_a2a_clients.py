@@ -61,6 +61,7 @@ def reviewing(client: Client) -> Iterator[None]:
             ended.set()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("name", CLIENTS)
 def test_an_official_client_sends_streams_answers_and_cancels(client: Client, name: str) -> None:
     ann = Caller(client)

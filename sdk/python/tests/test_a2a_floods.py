@@ -111,6 +111,7 @@ def unread_answers(ann: Flooder) -> None:
 FLOODS = [documents, pushes, webhooks, sessions, idle_connections, streams, waits, slow_bodies, unread_answers]
 
 
+@pytest.mark.sample(3)
 @pytest.mark.parametrize("flood", FLOODS)
 def test_a_flood_hurts_only_its_caller(flood: Callable[[Flooder], None], tmp_path: Path) -> None:
     with capped(tmp_path, "--push-to-private") as client, ExitStack() as stack:

@@ -85,6 +85,7 @@ def test_results_questions_failures_and_tokens(node: Node, client: Client, calle
     assert (node.data / "token").read_text().strip() not in headers
 
 
+@pytest.mark.sample(2)
 @bridges
 def test_a_killed_worker_attaches_and_a_cancelled_task_cancels(client: Client, callee: Callee, bridge: str) -> None:
     task = client.queue.push("work", "hold", backoff_ms=0).task
@@ -111,6 +112,7 @@ def test_a_cancellation_during_the_send_reaches_the_agent(client: Client, bridge
         assert [callee.heard() for _ in range(2)] == ["hold", "cancelled"]
 
 
+@pytest.mark.sample(1)
 @bridges
 def test_a_task_that_the_agent_has_lost_is_sent_again(client: Client, bridge: str) -> None:
     task = client.queue.push("work", "hold").task

@@ -53,6 +53,7 @@ class Worker(Wire):
         return task["body"]
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("method", ["SendMessage", "SendStreamingMessage", "message/send", "message/stream"])
 def test_any_value_arrives_unchanged(client: Client, node: Node, method: str) -> None:
     ann, worker, dice, is_old = Caller(client), Worker(client, node), random.Random(method), "/" in method

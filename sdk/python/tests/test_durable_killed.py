@@ -18,6 +18,7 @@ LIVES = [["model 1", "look a", "model 2"], ["model 2", "look b"], ["look b", "mo
 PASSED_ON = ("SYNOD_DATA", "OPENAI_AGENTS_DISABLE_TRACING", "LANGSMITH_TRACING", "OTEL_SDK_DISABLED")
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("heading", [heading for heading, _ in durable_worker.examples()])
 def test_a_killed_agent_repeats_only_the_running_call(client: Client, tmp_path: Path, heading: str) -> None:
     env = {name: os.environ[name] for name in PASSED_ON if name in os.environ}

@@ -27,6 +27,7 @@ def test_an_example_prints_what_it_says(node: Any, path: Path) -> None:
         assert (done.stdout, done.returncode) == (expected, 0), done.stderr
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("path", REHEARSED, ids=lambda path: path.name)
 def test_an_example_survives_faults(path: Path) -> None:
     faults = "--node --profile brutal --seed 2 --for 5s --to-end --settle 40s --shrink 0"

@@ -157,6 +157,7 @@ def test_a_table_stores_and_lists_payloads_and_refuses_other_large_input(walk: W
         assert 200 not in at_once(lambda _, path=path: judged(walk.send(path, body))), path
 
 
+@pytest.mark.sample(0)
 def test_every_route_refuses_large_input_that_is_no_payload(walk: Walk) -> None:
     names = [name for name in walk.paths if name[0] != "/" and "{" not in name and name != "events"]
     assert {name.split("/")[0] for name in names} >= set(MACHINES)
@@ -173,6 +174,7 @@ def test_every_route_refuses_large_input_that_is_no_payload(walk: Walk) -> None:
     walk.eight("schedule/set", {**walk.example("schedule/set", {}), "commands": [push] * 5})
 
 
+@pytest.mark.sample(0)
 def test_every_tool(walk: Walk) -> None:
     usual = {"string": "q", "integer": 0, "boolean": False, "array": ["q"], "object": {}}
     calls = []
@@ -194,6 +196,7 @@ def test_every_tool(walk: Walk) -> None:
     assert {"next_work", "board", "get"} <= set(shown)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("version", ["1.0", "0.3"])
 def test_every_method_of_a2a(walk: Walk, version: str) -> None:
     callers = [Wire(walk.client.url, Caller(walk.client, name, "q").token) for name in ("ann", "ben")]

@@ -40,6 +40,7 @@ def some_changes(dice: random.Random, group: int, count: int) -> list[dict[str, 
     return changes
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("writers", [1, 3])
 def test_changes_in_any_order_give_the_same_graph(driver: neo4j.Driver, writer: Writer, writers: int) -> None:
     seed = random.randrange(2**32)

@@ -139,6 +139,7 @@ def history(dice: random.Random, count: int) -> list[dict[str, Any]]:
     return items
 
 
+@pytest.mark.sample(0)
 @pytest.mark.restarts
 def test_killed_processes_lose_no_job(node: Node, client: Client, database: Database) -> None:
     seed = random.randrange(2**32)

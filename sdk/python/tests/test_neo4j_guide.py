@@ -4,6 +4,7 @@ import re
 import subprocess
 from pathlib import Path
 
+import pytest
 from conftest import Node
 from graphs import Database, environment, programs
 
@@ -37,6 +38,7 @@ def test_the_guide_works_as_written(tmp_path: Path) -> None:
         database.kill()
 
 
+@pytest.mark.sample(0)
 def test_the_demo_fills_a_database(tmp_path: Path) -> None:
     database = Database(tmp_path)
     env = environment(**database.env, **programs(tmp_path))

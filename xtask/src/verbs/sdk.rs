@@ -70,7 +70,7 @@ pub fn run(_: &[String]) -> Outcome {
 
 /// The tests with the programs that are built already, as a number of checks.
 ///
-/// With `long`, they compare many more random histories of docs.
+/// With `long`, they have all their cases, and many more random histories.
 pub fn tests(long: bool) -> Tally {
     let python = match set_up() {
         Ok(python) => python,
@@ -88,7 +88,8 @@ pub fn tests(long: bool) -> Tally {
                 .iter()
                 .map(|path| format!("--ignore={path}")),
         );
-        suite(pytest.args(["-q", "-k", selection]).env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
+        pytest.args(pytest_options(long)).args(["-k", selection]);
+        suite(pytest.env("PYTHONPATH", "src").current_dir(root().join(PYTHON)))
     };
     type Part<'a> = &'a (dyn Fn() -> Tally + Sync);
     // When these begin, the other areas are ending.
@@ -97,12 +98,16 @@ pub fn tests(long: bool) -> Tally {
     let parts: [Part<'_>; 6] = [
         &|| pytest("not neo4j"),
         &|| suite(Command::new("npm").args(["test", "--silent"]).current_dir(root().join(TYPESCRIPT))),
-        &|| isolated(&python, &[&FRAMEWORKS[..], if long { &REPEATED } else { &[] }].concat(), false),
+        &|| isolated(&python, &[&FRAMEWORKS[..], if long { &REPEATED } else { &[] }].concat(), long),
         &|| chats(false),
         &|| side_by_side(&late, 2, |part| part()),
         &|| pytest("neo4j"),
     ];
     side_by_side(&parts, 2, |part| part())
+}
+
+fn pytest_options(long: bool) -> impl Iterator<Item = &'static str> {
+    ["-q", "--durations=10"].into_iter().chain((!long).then_some("--sample"))
 }
 
 fn set_up() -> Result<Python, String> {
@@ -235,7 +240,8 @@ fn set_up_large() -> Result<Python, String> {
 /// Runs tests in a namespace without a network.
 fn isolated(python: &Python, files: &[&str], long: bool) -> Tally {
     let mut command = python.command("python");
-    command.args(["-B", "tests/isolated.py", "-q"]).args(files).envs(long.then_some(("SYNOD_LONG", "1")));
+    command.args(["-B", "tests/isolated.py"]).args(pytest_options(long)).args(files);
+    command.envs(long.then_some(("SYNOD_LONG", "1")));
     counted(command.env("SYNOD", target().join("debug/synod")).current_dir(root().join(PYTHON)))
 }
 

@@ -40,6 +40,7 @@ def served(request: Any, tmp_path: Path) -> Iterator[tuple[str, list[str]]]:
             main.terminate()
 
 
+@pytest.mark.sample(1)
 def test_a_chat_survives_reloads_and_asks_before_a_refund(served: tuple[str, list[str]]) -> None:
     url, node = served
     with sync_playwright() as playwright:
@@ -71,6 +72,7 @@ def test_a_chat_survives_reloads_and_asks_before_a_refund(served: tuple[str, lis
         assert (listed.count("customer 17"), page.context.cookies()[0]["value"] in listed) == (3, False)
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("file", ["worker.py", "worker_openai_agents.py", "worker_langgraph.py"])
 def test_each_worker_tells_which_agent_has_read_what(client: Client, file: str) -> None:
     provider = Provider()

@@ -45,6 +45,7 @@ def cancel_at(client: Client, desk: Desk, text: str, place: int, **terms: Any) -
     return task, next(events)
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("text", ["refund nested", "pass refund", "pass errand", "pass look careless", PARALLEL])
 def test_a_cancel_anywhere_in_an_agent_reaches_its_function(client: Client, desk: Desk, text: str) -> None:
     task, count = cancel_at(client, desk, text, -1)

@@ -139,6 +139,7 @@ def check_counts(desk: Desk, leaves: list[str]) -> None:
     )
 
 
+@pytest.mark.sample(2)
 def test_many_customers_with_kills_an_outage_and_bad_input(client: Client, desk: Desk) -> None:
     desk.pause, is_over = 0.02, threading.Event()
     desk.start()
@@ -249,6 +250,7 @@ def test_a_history_that_is_too_long_names_its_option(client: Client, desk: Desk)
     assert "lower `max" in client.queue.steps(task, all=True).warnings[0]
 
 
+@pytest.mark.sample(2)
 def test_a_long_conversation_stores_each_message_once(client: Client, desk: Desk) -> None:
     is_thread = desk.adapter == "langgraph_thread"  # Its model gets all turns.
     for n in range(turns := 20 if is_thread else TURNS):

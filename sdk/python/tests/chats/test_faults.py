@@ -78,6 +78,7 @@ def page() -> Iterator[Page]:
         yield launch(playwright).new_page(viewport={"width": 1200, "height": 1000})
 
 
+@pytest.mark.sample(1)
 @pytest.mark.usefixtures("client")
 @pytest.mark.parametrize("space", WORKERS)
 def test_a_name_leads_to_each_fault_within_two_clicks(page: Page, tmp_path: Path, space: str) -> None:

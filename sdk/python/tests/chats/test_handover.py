@@ -63,6 +63,7 @@ def printed(client: Client, program: str, root: Path = ROOT) -> list[str]:
     ).split()
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("program", [PYTHON, TYPESCRIPT, VERCEL], ids=["python", "typescript", "vercel"])
 def test_a_run_of_the_last_release_goes_on(client: Client, release: Path, program: str) -> None:
     client.space.set("common_step_keys", 0)  # As in a space that was created before release 0.4.

@@ -186,6 +186,7 @@ def warnings(client: Client, shown: Any) -> list[str]:
     return list(client.queue.steps(shown.task, all=True).warnings or ())
 
 
+@pytest.mark.sample(8)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_node_that_runs_again_repeats_no_call(client: Client, seed: int) -> None:
     random = Random(seed)
@@ -217,6 +218,7 @@ def deploy(client: Client, program: Program, step: int, question: int) -> Any:
     return answered(client, program.handler(), before, strict=True)
 
 
+@pytest.mark.sample(8)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_version_is_0_only_for_a_task_that_has_passed_it(client: Client, seed: int) -> None:
     program, step, question = changing(seed)
@@ -229,6 +231,7 @@ def test_a_version_is_0_only_for_a_task_that_has_passed_it(client: Client, seed:
     assert (end.result, program.effects) == (texts, Counter(texts)), (program, question, end.history)
 
 
+@pytest.mark.sample(8)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_renamed_step_is_not_paid_twice(client: Client, seed: int) -> None:
     program, step, question = changing(seed)

@@ -88,6 +88,7 @@ class Program:
         return agent(Counter(), [" ".join(one.__name__ for one in tools)], retries, tools=tools)
 
 
+@pytest.mark.sample(8)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_tool_that_is_tried_again_repeats_only_its_failed_call(client: Client, seed: int) -> None:
     program = Program.of(random := Random(seed))

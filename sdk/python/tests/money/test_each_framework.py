@@ -19,6 +19,7 @@ GROUPS = {
 }
 
 
+@pytest.mark.sample(2)
 @pytest.mark.parametrize("name", [pytest.param(it, id=f"{of}-{it}") for of, names in GROUPS.items() for it in names])
 def test_a_budget_holds_and_a_kill_repeats_one_call(
     client: Client, name: str, tmp_path: Path, request: pytest.FixtureRequest

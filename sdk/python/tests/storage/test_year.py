@@ -57,6 +57,7 @@ class Model:
             )
 
 
+@pytest.mark.sample(1)
 @pytest.mark.parametrize("seed", range(24 if IS_LONG else 2))
 def test_what_is_kept_is_whole_and_what_is_erased_is_in_no_file(tmp_path: Path, seed: int) -> None:
     with site(tmp_path, disk_mib=200) as node:

@@ -31,9 +31,10 @@ export function project(context, packages) {
 
 const CLIENTS = ["zod", "openai", "@ai-sdk", "@anthropic-ai", "@pydantic"];
 
-/** Declares the tests of a version, which is installed under this name. */
-export function testVersion(/** @type {string} */ version, /** @type {string} */ ai) {
+/** Declares the tests of a version, which is installed under this name. Without `SYNOD_LONG`, a `sample` is the only program. */
+export function testVersion(/** @type {string} */ version, /** @type {string} */ ai, sample = "") {
   for (const [file, claim, others] of /** @type {const} */ ([["agents", "are durable", ["zod"]], ["agent-failures", "recover or compensate", ["zod"]], ["transcripts", "have transcripts", CLIENTS]])) {
+    if (sample && file !== sample && !process.env.SYNOD_LONG) continue;
     test(`agents of version ${version} of the AI SDK ${claim}`, { skip }, async (context) => {
       const cwd = project(context, { ai, ...Object.fromEntries(others.map((name) => [name, name])) });
       const env = { PATH: process.env.PATH, HOME: join(cwd, "home"), SYNOD: program, DO_NOT_TRACK: "1", OTEL_SDK_DISABLED: "true" };
