@@ -1,10 +1,13 @@
-// Runs the programs of `programs.py`, and reports to `oracle.py`.
+// Runs the ops of `programs.py` and `stories.py`, and reports what it sees.
 
-import { openSync, writeSync } from "node:fs";
+import { appendFileSync, openSync, statSync, writeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { FailedError, FatalError, Synod } from "../typescript/dist/index.js";
+import { FailedError, FatalError, Synod, TaskCancelled } from "../typescript/dist/index.js";
 
 const report = openSync(process.env.REPORT, "a");
+const { queue } = new Synod();
+/** Those that are running, by their sites. */
+const sagas = new Map();
 
 class AwayError extends Error {}
 
@@ -19,6 +22,34 @@ async function decide(task, site, choice) {
   say(task, "acted", site, choice);
 }
 
+const scripted = (task, op) => (step) => {
+  const [key, tries] = [op.reads_key ? step.key : "none", `${process.env.REPORT}.${op.at}`];
+  appendFileSync(tries, ".");
+  const how = op.tries[statSync(tries).size - 1] ?? "ok";
+  say(task, "effect", op.at, `${how} ${key}`);
+  if (how !== "ok") throw new (how === "lost" ? AwayError : FatalError)(op.error);
+  return op.result;
+};
+
+async function pay(task, op) {
+  const terms = { retries: op.retries ?? undefined, backoffMs: 2, shielded: op.shielded, digest: op.at };
+  const result = await task.step(op.name, scripted(task, op), terms).catch((error) => {
+    if (error instanceof TaskCancelled) say(task, "cancelled", op.at, "");
+    throw error;
+  });
+  say(task, "paid", op.at, JSON.stringify(result));
+}
+
+async function again([first, ...between], left = 2) {
+  try {
+    await first();
+  } catch (error) {
+    if (!left || !(error instanceof AwayError)) throw error;
+    for (const part of between) await part();
+    await again([first, ...between], left - 1);
+  }
+}
+
 async function run(task, op, site) {
   const listed = op.op === "loop" ? [...op.parts, ...op.parts] : (op.parts ?? []);
   const parts = listed.map((part, n) => () => run(task, part, `${site}.${n}`));
@@ -31,6 +62,7 @@ async function run(task, op, site) {
     if (Math.random() < op.fails) throw new AwayError(fresh());
     return say(task, "did", site, fresh());
   };
+  const [root, end] = [task.body.root ?? task.id, () => say(task, "end", op.at, "")];
   const limit = { timeoutMs: op.ms ?? undefined };
   switch (op.op) {
     case "step":
@@ -51,7 +83,7 @@ async function run(task, op, site) {
       }
       return decide(task, site, "ok");
     case "nest":
-      return got(await task.step(op.name, () => inOrder().then(fresh)));
+      return got(await task.step(op.name, () => inOrder().then(fresh), { digest: site }));
     case "hold":
       return task.hold(op.name, (fence) => got(`${site} ${fence}`) && inOrder());
     case "sleep":
@@ -61,12 +93,31 @@ async function run(task, op, site) {
     case "ask":
       return got((await task.ask(site, [], limit)) ?? site);
     case "child": {
-      const child = await task.spawn(task.queue, { ...op, op: "seq", site }, { attemptsMax: 1_000, backoffMs: 0 });
+      const child = await task.spawn(task.queue, { ...op, op: "seq", site, root }, { backoffMs: 0 });
       return got((await task.gather([child]))[0]);
     }
     case "crash":
       if (task.attempt === 1) throw new Error("a bug");
       return undefined;
+    case "pay":
+      return pay(task, op);
+    case "cancel":
+      return task.step(op.name, async () => void (await queue.cancel([root])));
+    case "body":
+      return inOrder().then(end);
+    case "catch":
+      return parts[0]().catch(async (error) => {
+        await parts[1]();
+        if (op.raises) throw error;
+      });
+    case "again":
+      return again(parts);
+    case "each":
+      return task.each(op.name, parts.keys(), async (n) => void (await parts[n]()), { concurrency: op.concurrency });
+    case "saga":
+      return task.saga((saga) => sagas.set(op.at, saga) && inOrder()).then(end);
+    case "undo":
+      return sagas.get(op.saga).undo(op.name, scripted(task, op), { digest: say(task, "owes", op.at, op.at) });
     default:
       return inOrder();
   }
@@ -78,6 +129,5 @@ async function handle(task) {
   return `${task.body.site} ${Math.random()}`;
 }
 
-const options = { concurrency: 16, leaseMs: 1_500, errors: [AwayError], onError() {} };
-const { queue } = new Synod();
-await Promise.all(["strict", "plain"].map((name) => queue.work(name, handle, { ...options, strict: name === "strict" })));
+const options = { concurrency: 32, leaseMs: 1_500, cancelGraceMs: 60_000, errors: [AwayError], onError() {} };
+await queue.work("work", handle, options);

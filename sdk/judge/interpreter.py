@@ -1,4 +1,4 @@
-"""Runs the programs of `programs.py` as `async def` or as `def`, and reports to `oracle.py`.
+"""Runs the ops of `programs.py` and `stories.py` as `async def` or as `def`, and reports what it sees.
 
 With `BROKEN=failures` or `BROKEN=order`, the SDK lacks that record, which the judge has to notice.
 """
@@ -6,6 +6,7 @@ With `BROKEN=failures` or `BROKEN=order`, the SDK lacks that record, which the j
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import json
 import logging
@@ -13,7 +14,7 @@ import os
 import random
 import sys
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import AsyncIterator, Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -25,6 +26,7 @@ from synod._transport.io import finish
 
 IS_ASYNC = sys.argv[1] == "async"
 REPORT = os.open(os.environ["REPORT"], os.O_WRONLY | os.O_APPEND)
+CLIENT = synod.Client()
 
 
 class AwayError(Exception):
@@ -39,9 +41,16 @@ def _function(body: Callable[..., Coroutine[Any, Any, Any]]) -> Any:
     return body if IS_ASYNC else lambda *args: finish(body(*args))
 
 
+@contextlib.asynccontextmanager
+async def _within(block: Any) -> AsyncIterator[Any]:
+    async with contextlib.AsyncExitStack() as stack:
+        yield await stack.enter_async_context(block) if IS_ASYNC else stack.enter_context(block)
+
+
 class _Interpreter:
     def __init__(self, task: Any) -> None:
-        self._task = task
+        self._task, self._root = task, task.body.get("root", task.id)
+        self._sagas: dict[str, Any] = {}
 
     def _say(self, what: str, site: str, value: str) -> str:
         os.write(REPORT, json.dumps([self._task.id, self._task.fence, what, site, value]).encode() + b"\n")
@@ -64,11 +73,11 @@ class _Interpreter:
         self._say("got", site, await _done(steps.step(op["name"], _function(effect))))
 
     async def _nest(self, name: str, parts: list[Op], site: str) -> None:
-        async def inner() -> str:
+        async def inner(site: str) -> str:
             await self.run({"op": "seq", "parts": parts}, site)
             return f"{site} {random.random()}"
 
-        self._say("got", site, await _done(self._task.step(name, _function(inner))))
+        self._say("got", site, await _done(self._task.step(name, _function(inner), site)))
 
     def _threads(self, parts: list[tuple[Op, str]]) -> None:
         """Threads have no order, so each branch is a step with a name of its own."""
@@ -86,6 +95,71 @@ class _Interpreter:
                 self._say("signal", site, await _done(task.receive(op["name"], **limit)))
         except TimeoutError:
             self._say("got", site, site)
+
+    def _effect(self, op: Op) -> Callable[[str], Any]:
+        def effect(at: str) -> Any:
+            key = self._task.step_key if op["reads_key"] else "none"
+            with open(f"{os.environ['REPORT']}.{at}", "ab") as tries:
+                how = [*op["tries"][tries.tell() :], "ok"][0]
+                tries.write(b".")
+            self._say("effect", at, f"{how} {key}")
+            if how != "ok":
+                raise (AwayError if how == "lost" else synod.FatalError)(op["error"])
+            return op["result"]
+
+        return effect
+
+    async def _pay(self, op: Op) -> None:
+        steps = self._task.with_options(retries=op["retries"], backoff=0.002, shielded=op["shielded"])
+        try:
+            result = await _done(steps.step(op["name"], self._effect(op), op["at"]))
+        except synod.TaskCancelled:
+            self._say("cancelled", op["at"], "")
+            raise
+        self._say("paid", op["at"], json.dumps(result))
+
+    async def _again(self, first: tuple[Op, str], *between: tuple[Op, str]) -> None:
+        for _ in range(2):
+            with contextlib.suppress(AwayError):
+                return await self.run(*first)
+            for part in between:
+                await self.run(*part)
+        return await self.run(*first)
+
+    async def _tell(self, op: Op, parts: list[tuple[Op, str]]) -> None:
+        """Run an op of a story."""
+        task = self._task
+        match op["op"]:
+            case "pay":
+                await self._pay(op)
+            case "cancel":
+                await _done(task.step(op["name"], lambda: bool(CLIENT.queue.cancel(self._root))))
+            case "body":
+                for part in parts:
+                    await self.run(*part)
+                self._say("end", op["at"], "")
+            case "catch":
+                try:
+                    await self.run(*parts[0])
+                except Exception:
+                    await self.run(*parts[1])
+                    if op["raises"]:
+                        raise
+            case "again":
+                await self._again(*parts)
+            case "each":
+
+                async def one(part: tuple[Op, str]) -> None:
+                    await self.run(*part)
+
+                await _done(task.each(op["name"], parts, _function(one), concurrency=op["concurrency"]))
+            case "saga":
+                async with _within(task.saga()) as self._sagas[op["at"]]:
+                    for part in parts:
+                        await self.run(*part)
+                self._say("end", op["at"], "")
+            case "undo":
+                self._sagas[op["saga"]].undo(op["name"], self._effect(op), self._say("owes", op["at"], op["at"]))
 
     async def run(self, op: Op, site: str) -> None:
         task, listed = self._task, op.get("parts", []) * (2 if op["op"] == "loop" else 1)
@@ -125,11 +199,13 @@ class _Interpreter:
             case "receive" | "ask":
                 await self._wait(op, site)
             case "child":
-                body = {**op, "op": "seq", "site": site}
-                child = await _done(task.spawn(task.queue, body, attempts_max=1_000, backoff_ms=0))
+                body = {**op, "op": "seq", "site": site, "root": self._root}
+                child = await _done(task.spawn(task.queue, body, backoff_ms=0))
                 self._say("got", site, (await _done(task.gather([child])))[0])
             case "crash" if task.attempt == 1:
                 raise RuntimeError("a bug")
+            case _:
+                await self._tell(op, parts)
 
 
 async def _handle(task: Any) -> str:
@@ -150,6 +226,5 @@ def _break(record: str | None) -> None:
 
 _break(os.environ.get("BROKEN"))
 logging.disable(logging.WARNING)
-for queue in ("strict", "plain"):
-    synod.worker(queue, concurrency=16, lease_ms=1_500, strict=queue == "strict")(_function(_handle))
+synod.worker("work", concurrency=32, lease_ms=1_500, cancel_grace=60)(_function(_handle))
 synod.run()
