@@ -357,7 +357,7 @@ pub const fn known(rules: Rules) -> &'static [Setting] {
         Rules::V0_1 => 96,
         Rules::V0_2 => 107,
         Rules::V0_3 => 109,
-        Rules::V0_4 => 116,
+        Rules::V0_4 | Rules::V0_5 => 116,
     };
     ALL.split_at(count).0
 }

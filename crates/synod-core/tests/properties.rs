@@ -236,7 +236,7 @@ fn only_the_versions_of_releases_are_folded() {
         let before = fold.save();
         let stop = fold.apply(&compose(&Header { fold_version, ..header(1, 9, 2_000) }, &[])).err();
         match fold_version {
-            1 | 6 | 13 | 34 => assert_eq!(stop, None),
+            1 | 6 | 13 | 34 | 35 => assert_eq!(stop, None),
             ..FOLD_VERSION => assert_eq!(stop, Some(Stop::Unreleased(fold_version))),
             _ => assert_eq!(stop, Some(Stop::Newer(fold_version))),
         }

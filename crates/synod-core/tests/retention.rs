@@ -139,7 +139,7 @@ fn a_sealed_run_is_small_and_answers_as_one_in_memory() {
         assert!(small < 2_500 && large > 4 * small, "{small} and {large} bytes");
         assert_eq!(views(&world), in_memory);
         assert_eq!(ask(&world, "await")["result"], finish["result"]);
-        world.run_as(OWNER, "queue.retry", json!({"tasks": [task], "from": "agent.model", "occurrence": 20}));
+        world.run_as(OWNER, "queue.retry", json!({"tasks": [task], "from": "agent.model#20"}));
         assert_eq!(views(&world).0.as_array().unwrap()[..], in_memory.0.as_array().unwrap()[..19]);
     }
 }

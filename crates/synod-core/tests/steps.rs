@@ -229,7 +229,7 @@ fn calls_in_a_parallel_step_do_not_follow_a_failure() {
         if has_ended {
             send("queue.step", json!({"name": "expert", "seen": began}));
         }
-        let failed = send("queue.fail", json!({"causes": [failure], "strict": true}));
+        let failed = send("queue.fail", json!({"causes": [failure]}));
         assert_eq!(failed["state"] != "dead", is_parallel && has_ended, "{is_parallel} {has_ended}");
     }
 }

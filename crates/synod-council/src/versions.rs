@@ -1,6 +1,6 @@
 //! Keeps a request out of the log while members may run a release that would fold it differently.
 //!
-//! `versions/13.txt` has the commands and queries of release 0.3, each with its fields and their choices.
+//! `versions/N.txt` has the commands and queries of fold version N, each with its fields and their choices.
 
 use crate::judge::envelope_of;
 use crate::request::{Checked, manages};
@@ -17,7 +17,12 @@ use synod_core::settings;
 
 /// The fold version of release 0.3, whose members do not report theirs.
 pub const RELEASED: u16 = Rules::V0_3.version();
-const COMMANDS: &str = include_str!("versions/13.txt");
+/// The first whose members have confirmations, motions for any command, and long waits.
+pub const ADMINISTERED: u16 = Rules::V0_4.version();
+
+fn commands(version: u16) -> &'static str {
+    if version < ADMINISTERED { include_str!("versions/13.txt") } else { include_str!("versions/34.txt") }
+}
 
 /// Refuses a request that a council with this fold version does not have.
 pub fn check(version: u16, request: &Checked) -> Result<(), Refusal> {
@@ -28,19 +33,20 @@ pub fn check(version: u16, request: &Checked) -> Result<(), Refusal> {
     let is_known = |setting: &str| {
         Rules::of(version.into()).into_iter().flat_map(settings::known).any(|it| it.name == setting)
     };
+    let is_early = version < ADMINISTERED;
     let has_context = envelope_of(&request.request)
-        .is_some_and(|it| it.tracestate.or(it.baggage).is_some() || it.parent.is_some());
+        .is_some_and(|it| is_early && (it.tracestate.or(it.baggage).is_some() || it.parent.is_some()));
     let newer = match (&*name, *request.principal == *MEMBERS) {
-        ("space.members", false) => Some("a confirmation".to_owned()),
-        (_, true) if !manages(request.spec) => Some(format!("a motion for {name}")),
+        ("space.members", false) if is_early => Some("a confirmation".to_owned()),
+        (_, true) if is_early && !manages(request.spec) => Some(format!("a motion for {name}")),
         ("space.set", _) => {
             let setting = fields["name"].as_str().filter(|it| !is_known(it) && settings::find(it).is_some());
             setting.map(|setting| format!("the setting `{setting}`"))
         }
-        ("queue.suspend", _) if fields["waits"].get(100).is_some() => {
+        ("queue.suspend", _) if is_early && fields["waits"].get(100).is_some() => {
             Some("a list of over 100 waits".to_owned())
         }
-        _ => in_command(&name, &fields),
+        _ => in_command(commands(version), &name, &fields),
     };
     refuse(
         version,
@@ -54,7 +60,7 @@ pub fn check_query(version: u16, query: &[u8]) -> Result<(), Refusal> {
         query.split_first_chunk().filter(|_| version < FOLD_VERSION).and_then(|([machine, verb], rest)| {
             let (spec, mut fields) = (catalogue::verb(*machine, *verb)?, String::new());
             Render::new(&NoBodies).object_from(spec.fields, Reader::new(rest), &mut fields).ok()?;
-            in_command(&spec.name(), &serde_json::from_str(&fields).ok()?)
+            in_command(commands(version), &spec.name(), &serde_json::from_str(&fields).ok()?)
         });
     refuse(version, newer)
 }
@@ -63,21 +69,21 @@ fn refuse(version: u16, newer: Option<String>) -> Result<(), Refusal> {
     match newer {
         None => Ok(()),
         Some(newer) => Err(unsupported(format!(
-            "{newer} is newer than the council's fold version {version}; use the client of release 0.3, or upgrade all members and run `synod council propose upgrade`"
+            "{newer} is newer than the council's fold version {version}; use the client of that release, or upgrade all members and run `synod council propose upgrade`"
         ))),
     }
 }
 
 /// The first part of a command that is newer.
-fn in_command(name: &str, value: &Value) -> Option<String> {
-    let Some(known) = COMMANDS.lines().find(|line| line.split(' ').next() == Some(name)) else {
+fn in_command(all: &str, name: &str, value: &Value) -> Option<String> {
+    let Some(known) = all.lines().find(|line| line.split(' ').next() == Some(name)) else {
         return Some(name.to_owned());
     };
     let spec = name.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb))?;
-    in_record(&known.split(' ').collect::<Vec<_>>(), "", spec.fields, value)
+    in_record(all, &known.split(' ').collect::<Vec<_>>(), "", spec.fields, value)
 }
 
-fn in_record(known: &[&str], above: &str, fields: &[Field], record: &Value) -> Option<String> {
+fn in_record(all: &str, known: &[&str], above: &str, fields: &[Field], record: &Value) -> Option<String> {
     fields.iter().find_map(|field| {
         let value = record.get(field.name).or_else(|| record.get(format!("{}_base64", field.name)))?;
         let is_left_out = match field.kind {
@@ -86,18 +92,20 @@ fn in_record(known: &[&str], above: &str, fields: &[Field], record: &Value) -> O
             _ => false,
         };
         let path = format!("{above}{}", field.name);
-        unknown(known, &path).or_else(|| in_value(known, &path, field.kind, value)).filter(|_| !is_left_out)
+        unknown(known, &path)
+            .or_else(|| in_value(all, known, &path, field.kind, value))
+            .filter(|_| !is_left_out)
     })
 }
 
-fn in_value(known: &[&str], path: &str, kind: Kind, value: &Value) -> Option<String> {
+fn in_value(all: &str, known: &[&str], path: &str, kind: Kind, value: &Value) -> Option<String> {
     let mut items = value.as_array().into_iter().flatten();
     match kind {
-        Kind::Record(fields) => in_record(known, &format!("{path}."), fields, value),
-        Kind::List(of) => items.find_map(|item| in_value(known, path, *of, item)),
+        Kind::Record(fields) => in_record(all, known, &format!("{path}."), fields, value),
+        Kind::List(of) => items.find_map(|item| in_value(all, known, path, *of, item)),
         Kind::Choice(_) => unknown(known, &format!("{path}={}", value.as_str()?)),
         Kind::Commands => {
-            items.filter_map(Value::as_object).flatten().find_map(|(name, it)| in_command(name, it))
+            items.filter_map(Value::as_object).flatten().find_map(|(name, it)| in_command(all, name, it))
         }
         _ => None,
     }
@@ -115,14 +123,16 @@ mod tests {
     #[test]
     fn newer_commands_fields_and_choices_are_found_at_any_depth() {
         let push = |task: Value| json!({"commands": [{"queue.push_all": {"queue": "q", "tasks": [task]}}]});
-        for (name, fields, newer) in [
-            ("space.txn", push(json!({"body": {"account": "a"}, "unattended": false})), None),
-            ("space.txn", push(json!({"account": "a"})), Some("`tasks.account` of queue.push_all")),
-            ("fleet.budget", json!({"of": "queue"}), None),
-            ("fleet.budget", json!({"of": "account"}), Some("`of=account` of fleet.budget")),
-            ("queue.attend", json!({}), Some("queue.attend")),
+        for (version, name, fields, newer) in [
+            (13, "space.txn", push(json!({"body": {"account": "a"}, "unattended": false})), None),
+            (13, "space.txn", push(json!({"account": "a"})), Some("`tasks.account` of queue.push_all")),
+            (13, "fleet.budget", json!({"of": "queue"}), None),
+            (13, "fleet.budget", json!({"of": "account"}), Some("`of=account` of fleet.budget")),
+            (13, "queue.attend", json!({}), Some("queue.attend")),
+            (34, "space.txn", push(json!({"account": "a"})), None),
+            (34, "space.txn", push(json!({"shielded": true})), Some("`tasks.shielded` of queue.push_all")),
         ] {
-            assert_eq!(in_command(name, &fields).as_deref(), newer, "{fields}");
+            assert_eq!(in_command(commands(version), name, &fields).as_deref(), newer, "{fields}");
         }
     }
 
@@ -142,7 +152,7 @@ mod tests {
 
     #[test]
     fn each_released_record_and_choice_is_listed_with_its_parts() {
-        for line in COMMANDS.lines() {
+        for line in [RELEASED, ADMINISTERED].into_iter().flat_map(|it| commands(it).lines()) {
             let spec = catalogue::commands()
                 .chain(catalogue::queries())
                 .find(|it| line.split(' ').next() == Some(&it.name()))

@@ -81,6 +81,11 @@ impl Field {
         self.name == "budget" && matches!(self.kind, Kind::Record(_))
     }
 
+    /// Whether only the logs of earlier releases need it.
+    pub fn is_retired(&self) -> bool {
+        self.about.starts_with(" Retired:")
+    }
+
     /// Whether the record's mask has a bit for it.
     pub const fn has_bit(&self) -> bool {
         self.optional && !self.late

@@ -18,11 +18,13 @@ pub enum Rules {
     V0_3 = 13,
     /// Release 0.4.
     V0_4 = 34,
+    /// Release 0.5.
+    V0_5 = 35,
 }
 
 impl Rules {
     /// All that this build folds, the oldest first.
-    pub const ALL: [Rules; 4] = [Rules::V0_1, Rules::V0_2, Rules::V0_3, Rules::V0_4];
+    pub const ALL: [Rules; 5] = [Rules::V0_1, Rules::V0_2, Rules::V0_3, Rules::V0_4, Rules::V0_5];
 
     /// The rules under which this build writes.
     pub const NEWEST: Rules = Rules::ALL[Rules::ALL.len() - 1];
@@ -160,4 +162,9 @@ since! { V0_4:
     follows_lone_retries,
     /// A task waits while a person is asked whether it may lead to more tasks, and dies of a no.
     waits_for_more_descendants,
+}
+
+since! { V0_5:
+    /// Failures, cancels and retries follow the eight rules of replay, and a wait that can never end is refused.
+    replays_by_rules,
 }

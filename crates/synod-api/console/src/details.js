@@ -5,7 +5,7 @@ import { Refusal, sleep } from "./api.js";
 import { h } from "./dom.js";
 import { costOf } from "./labels.js";
 import { bubble, exchange, payload } from "./messages.js";
-import { errorOf, withResult } from "./outline.js";
+import { errorOf, pathOf, withResult } from "./outline.js";
 import { amount, count, edge, fields, link, note, state, textOf, when } from "./show.js";
 import { hasEnded, lineOf } from "./tree.js";
 import { memory } from "./view.js";
@@ -43,7 +43,8 @@ export async function retry(send, fields) {
 }
 
 /** @param {Run} run @param {Branch} task @param {Step} step @returns {Action} */
-function retryFrom(run, task, { name, title = name, occurrence, inside }) {
+function retryFrom(run, task, step) {
+  const { name, title = name } = step;
   const above = failedAbove(run, task);
   const effect = [
     !hasEnded(task) && `Task ${task.task} is cancelled first.`,
@@ -55,7 +56,7 @@ function retryFrom(run, task, { name, title = name, occurrence, inside }) {
     effect: effect.filter(Boolean).join(" "),
     async run(send) {
       if (!hasEnded(task)) await send("queue/cancel", { tasks: [task.task], reason: "to retry it from a step" });
-      await retry(send, { tasks: [task.task], from: name, occurrence, inside });
+      await retry(send, { tasks: [task.task], from: pathOf(step) });
       if (above.length) await retry(send, { tasks: above });
     },
   };

@@ -49,7 +49,7 @@ export const keyOf = ({ kind = "step", occurrence, name, inside }) =>
   `${inside ? `${inside}/` : ""}${kind}:${occurrence}:${name}`;
 
 /** @param {Step} step */
-const pathOf = ({ inside, name, occurrence }) =>
+export const pathOf = ({ inside, name, occurrence }) =>
   `${inside ? `${inside}/` : ""}${name.replaceAll("%", "%25").replaceAll("/", "%2F")}#${occurrence}`;
 
 /** The node has titles only for recorded steps, so the others lose their hashes and ids here. @param {string} name */

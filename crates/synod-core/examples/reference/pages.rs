@@ -43,7 +43,7 @@ fn index() -> String {
          | [settings](settings.md) | {} settings of a space: limits, retention times and defaults |\n\
          | [refusals](refusals.md) | {} refusal codes |\n\
          | [HTTP](interfaces/http.md), [webhooks](interfaces/webhooks.md), [Redis](interfaces/redis.md), [A2A](interfaces/a2a.md) | the protocols |\n\
-         | [Steps](interfaces/steps.md) | the rules of durable runs, in all languages |\n\
+         | [Steps](interfaces/steps.md), [cancels](interfaces/cancels.md), [exclusive keys](interfaces/exclusive-keys.md), [questions](interfaces/questions.md), [in the shell](interfaces/shell-steps.md), [over HTTP](interfaces/http-steps.md) | the rules of durable runs, in all languages |\n\
          | [Meter](interfaces/meter.md) | which calls of models are counted, their estimates, and holds in all languages |\n\
          | [Transcripts](interfaces/transcripts.md) | what is stored of the calls of models and tools, and its form |\n\
          | [MCP tools](interfaces/mcp.md), [their conformance](interfaces/mcp-conformance.md), [coding clients](interfaces/clients.md), [turns and landings](interfaces/fleets.md) | what coding agents get |\n\

@@ -105,7 +105,7 @@ impl<'b> Render<'b> {
 
     /// The same for the text of a stored command, which stays as it was before its verb got these fields.
     pub(crate) fn for_stored(self) -> Self {
-        Render { quiet: &["unattended", "monthly", "labels"], ..self }
+        Render { quiet: &["unattended", "monthly", "labels", "shielded", "checked"], ..self }
     }
 
     /// The placeholders to fill from the log, in the order of the text.

@@ -78,7 +78,7 @@ use rows::{
     Extra, Family, LeaseRow, LimitRow, PastAttempt, Place, Pusher, QueueRow, Slots, StuckLimits, Tally,
     TaskRow, Waiter, Worker,
 };
-use run::{Awaits, ChunkRow, Course, Owner, Reopening, Run, Sequel, SignalRow, StepRow, Used, WHOLE};
+use run::{Awaits, CancelEvent, ChunkRow, Course, Owner, Run, SignalRow, StepRow, Used, WHOLE};
 
 tables! {
     /// The state of all queues.

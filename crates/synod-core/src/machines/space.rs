@@ -281,7 +281,7 @@ verbs! {
             model "For admins: only when a person has the right to have content erased." example r#"{"index":4711,"ordinals":[0],"reason":"asked for by its author"}"#,
         /// Raise the fold version, once every replica runs a synod that supports it.
         13 "upgrade" Upgrade(Upgrade) -> Nothing: Reserved Admin does [Governs] args ["to"] refuses [Unsupported, Conflict]
-            model "For admins: use it after an upgrade of all nodes." example r#"{"to":34}"#,
+            model "For admins: use it after an upgrade of all nodes." example r#"{"to":35}"#,
         /// Record what `synod repair` did.
         14 "repair" Repair(Repair<'a>) -> Nothing: Reserved Node does [Governs] args [] refuses []
             model "Internal." example "{}",

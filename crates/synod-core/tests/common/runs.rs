@@ -14,11 +14,9 @@ pub fn command(seed: u64, queue: &str, (task, fence): (u64, u64), other: u64) ->
         1 => return ("queue.cancel", json!({"tasks": [task], "force": a})),
         2 => return ("queue.retry", json!({"tasks": [task], "from": a.then_some(name), "force": b})),
         3 => {
-            let children = [None, Some("keep"), Some("replace")][roll(3) as usize];
-            let again = Vec::from_iter(a.then_some(name));
             return (
                 "queue.retry",
-                json!({"tasks": [task], "force": b, "children": children, "again": again, "keep": c}),
+                json!({"tasks": [task], "force": a || b, "again": Vec::from_iter(a.then_some(name))}),
             );
         }
         4 => {
@@ -71,7 +69,7 @@ pub fn command(seed: u64, queue: &str, (task, fence): (u64, u64), other: u64) ->
         }
         19 => (
             "queue.fail",
-            json!({"causes": a.then(|| [roll(9)]), "strict": b, "fatal": c, "retry_ms": 0, "outage": b, "discard": [roll(9)]}),
+            json!({"causes": a.then(|| [roll(9)]), "fatal": c, "retry_ms": 0, "outage": b, "discard": [roll(9)]}),
         ),
         20 => ("queue.restart", json!({"body": ms})),
         _ => ("queue.finish", json!({"result": 1, "restart_unread": !a})),

@@ -59,6 +59,8 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         inside: None,
         seen: None,
         input: None,
+        checked: false,
+        shielded: false,
     }));
     queue(queue::Command::Push(queue::Push {
         budget: None,
@@ -91,6 +93,8 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         inside: None,
         seen: None,
         input: None,
+        checked: false,
+        shielded: false,
     }));
     let (occurrence, for_ms) = (Some(n(1) as u32), Some(n(2)));
     queue(queue::Command::Step(queue::Step {
@@ -113,6 +117,7 @@ pub fn extremes(life: &Life, n: &dyn Fn(usize) -> u64) -> Vec<Vec<u8>> {
         retry_ms: None,
         last: false,
         strict: false,
+        checked: false,
         release: None,
         settled: None,
         discard: Vec::new(),

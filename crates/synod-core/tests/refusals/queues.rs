@@ -67,7 +67,7 @@ pub const ROWS: &[Row] = &[
     ("owner/heron", "queue.push", r#"{"queue":"q","step":"s"}"#, Code::Invalid, "this spawns no child"),
     ("owner/heron", "queue.push", r#"{"queue":"q","step":"s","parent":$task,"fence":1}"#, Code::Stale, "fence 1 is not the current fence of task $task"),
     ("owner/x", "queue.retry", r#"{"tasks":[$dead,$task],"from":"plan"}"#, Code::Invalid, "retry the tasks one by one"),
-    ("owner/x", "queue.retry", r#"{"tasks":[$task],"from":"plan"}"#, Code::Conflict, "cancel it before you retry it from a step"),
+    ("owner/x", "queue.retry", r#"{"tasks":[$task],"from":"plan"}"#, Code::Conflict, "cancel it before you repeat its steps"),
     ("owner/x", "queue.retry", r#"{"tasks":[$dead],"from":"plan"}"#, Code::NotFound, "has no step `plan`"),
     ("owner/x", "queue.limit", r#"{"name":"q"}"#, Code::Invalid, "nothing to set; give `claims`, or `hold_ms`"),
     ("full/x", "queue.limit", r#"{"name":"one-too-many","claims":1}"#, Code::Exhausted, "queues is reached"),

@@ -14,7 +14,6 @@ use std::time::Duration;
 use synod_core::catalogue::Right;
 use synod_core::codec::{Reader, Wire};
 use synod_core::entry::{Envelope, Request};
-use synod_core::fold::FOLD_VERSION;
 use synod_core::machines::space::Absent;
 use synod_core::refusal::{Code, Refusal, denied, unsupported};
 use synod_node::node::{Fault, Outcome};
@@ -55,9 +54,9 @@ impl Sender {
         self.version.fetch_max(version, Relaxed);
     }
 
-    /// Whether the members have all that this release has.
+    /// Whether the members have long waits, and keep the context of a request.
     pub fn is_upgraded(&self) -> bool {
-        self.version.load(Relaxed) >= FOLD_VERSION
+        self.version.load(Relaxed) >= versions::ADMINISTERED
     }
 
     /// Signs a request, or refuses it. Once it is sent, no refusal by single members is final: others may still write it.

@@ -81,6 +81,7 @@ impl Queues {
             exclusive: extra.exclusive,
             account: self.account_of(task).map(Into::into),
             labels: self.labels(task).to_vec(),
+            cancel: self.cancellation(task),
         };
         self.seen_by(view, shown)
     }

@@ -78,57 +78,42 @@ impl Queues {
     }
 
     pub(super) fn fail(&mut self, cx: &Context<'_>, fail: &Fail<'_>, out: &mut Out) -> Verdict {
-        let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
+        if !cx.settings.rules().replays_by_rules() {
+            return self.fail_v34(cx, fail, out);
+        }
+        let task = fail.task;
+        let lease = self.held_lease(cx, task, fail.fence, "fail")?;
         let reason = fail.reason.unwrap_or("failed without a reason");
         let is_asked = self.awaits_more_descendants(fail, cx.settings.rules());
-        let (outage, fatal) = (fail.outage || is_asked.is_some(), fail.fatal || is_asked == Some(false));
-        let fail = &Fail { outage, fatal, ..fail.clone() };
-        let mut sequel = self.sequel(fail);
-        if fail.reject {
-            sequel = Sequel::Fatal;
-            if let Some(call) = self.tables.calls.edit(fail.task) {
-                call.rejection = Some(fail.reason.unwrap_or_default().into());
-            }
+        let is_meant = fail.fatal || fail.reject || is_asked == Some(false);
+        let is_fatal = self.note_failure(fail) || is_meant;
+        if let Some(call) = fail.reject.then(|| self.tables.calls.edit(task)).flatten() {
+            call.rejection = Some(fail.reason.unwrap_or_default().into());
         }
         let unhandled = unhandled(fail);
         let unusable: Vec<u32> = fail.discard.iter().copied().filter(|it| !unhandled.contains(it)).collect();
         if !unusable.is_empty() {
-            self.discard(fail.task, &unusable);
+            self.discard(task, &unusable);
         }
-        if sequel == Sequel::Free {
-            self.put_back(fail.task, cx.now(), out);
-            let state = self.tables.tasks.get(fail.task).map_or(State::Ready, |row| row.state);
-            return out.reply(&Failed { state, at: Millis(0), stop: told(cx) });
-        }
-        self.note_attempt(fail.task, reason, cx.now());
+        self.note_attempt(task, reason, cx.now());
         self.count_claim_failure(lease.agent, lease.ticket, cx.now(), cx.settings, out);
-        let is_fatal = fail.fatal || sequel == Sequel::Fatal;
         let pause = match is_asked {
-            _ if is_fatal || !fail.outage => None,
-            Some(_) => self.wait_for_answer(fail.task),
-            None => self.wait_out(fail.task, cx.now(), cx.settings),
+            _ if is_fatal => None,
+            Some(_) => self.wait_for_answer(task),
+            None if fail.outage => self.wait_out(task, cx.now(), cx.settings),
+            None => None,
         };
-        if !fail.fatal && !fail.reject {
-            self.count_failure(fail.task, cx.now(), cx.settings, out);
+        if !is_meant {
+            self.count_failure(task, cx.now(), cx.settings, out);
         }
-        self.end_lease(fail.task);
-        let state = self.try_again(fail.task, is_fatal, fail.retry_ms.max(pause), cx.now(), cx.settings, out);
+        self.end_lease(task);
+        let state = self.try_again(task, is_fatal, fail.retry_ms.max(pause), cx.now(), cx.settings, out);
         if !state.ended() {
-            self.reopen(
-                fail.task,
-                Reopening {
-                    escaped: &fail.causes,
-                    discarded: &unhandled,
-                    is_strict: fail.strict,
-                    ..Reopening::default()
-                },
-            );
+            self.reopen(task, "", &unhandled);
         }
-        out.event(&TaskFailed { task: fail.task, state, reason });
-        let at = match state {
-            State::Waiting => self.tables.tasks.get(fail.task).map(|row| row.at).unwrap_or_default(),
-            _ => Millis(0),
-        };
+        out.event(&TaskFailed { task, state, reason });
+        let at =
+            self.tables.tasks.get(task).filter(|_| state == State::Waiting).map_or(Millis(0), |row| row.at);
         out.reply(&Failed { state, at, stop: told(cx) })
     }
 
@@ -385,8 +370,8 @@ impl Queues {
         out: &mut Out,
     ) -> Result<State, Refusal> {
         if self.cancel_step(task).is_some() {
-            if !self.has_compensated(task) {
-                self.warn(task, run::UNFOLLOWED);
+            if !cx.settings.rules().replays_by_rules() {
+                self.warn_if_unfollowed(task);
             }
             self.complete_cancel(task, cx.now(), cx.settings, out);
             return Ok(State::Cancelled);

@@ -298,14 +298,13 @@ impl Queues {
         self.tables.winding_up.del(task);
         self.tables.deadlines.del(task);
         if self.is_cancelling(task) {
-            let is_kept = state == State::Dead;
-            self.with_course(task, |course| {
-                course.cancel.take_if(|_| !is_kept);
-                course.has_waited = false;
-            });
+            if state != State::Dead {
+                self.move_cancel(task, CancelEvent::Settle);
+            }
+            self.with_course(task, |course| course.has_waited = false);
         }
         if !self.tables.turns.is_empty() {
-            self.lose_turns(task, state, now, out);
+            self.lose_turns(task, state, now, settings.rules(), out);
         }
         let Some(row) = self.tables.tasks.get(task) else { return };
         let queue = row.queue;

@@ -88,7 +88,10 @@ impl Queues {
         }
         let until = self.review(id, cx.now());
         out.event(&TaskThrottled { task, name: &of.0, key: is_key, until });
-        self.reopen(task, Reopening { escaped: &throttle.causes, ..Reopening::default() });
+        match cx.settings.rules().replays_by_rules() {
+            true => drop(self.reopen(task, "", &[])),
+            false => self.reopen_throttled_v34(throttle),
+        }
         self.put_back(task, cx.now(), out);
         out.reply(&Limited { until })
     }

@@ -23,15 +23,15 @@ impl Queues {
         };
         let fields = &["body", "result"];
         let sought = list.text.map(|text| Sought { text: text.to_lowercase(), fields, rows: Vec::new() });
-        let refunds = list.compensations.then(|| run::Refunds::new(self, list.label));
         let page = Pager::new(list.limit).scanning(view.scan).weigh(self.candidates(list), |id| {
             let row = self.tables.tasks.get(id).filter(|row| queue.is_none_or(|queue| row.queue == queue))?;
             self.fits(view, list, id, row).then_some(())?;
             // A caller does not see steps, so it cannot search by them.
-            refunds
-                .as_ref()
-                .is_none_or(|all| !view.rights.is_outsider() && all.has(view, id))
-                .then_some(())?;
+            let is_left = || {
+                view.scan.looks(self.tables.origins.get(id).map_or(0, |it| it.generation.into()));
+                row.state != State::Done && !self.is_cancelling(id) && self.is_shielded_from(id, list.label)
+            };
+            (!list.compensations || !view.rights.is_outsider() && is_left()).then_some(())?;
             let is_found = sought.as_ref().is_none_or(|sought| self.has_text(view, id, sought));
             (is_found || self.searched(id).any(|body| body.view().storage == Storage::Log)).then_some(())?;
             let task = self.shown(view, id)?;

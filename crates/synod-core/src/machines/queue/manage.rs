@@ -66,19 +66,21 @@ impl Queues {
     }
 
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel<'_>, out: &mut Out) -> Verdict {
+        if !cx.settings.rules().replays_by_rules() {
+            return self.cancel_v34(cx, cancel, out);
+        }
         let mut reply =
             Cancelled { tasks: Vec::new(), ended: Vec::new(), left: Vec::new(), compensating: Vec::new() };
-        let (mut spared, families) = (Vec::new(), self.families(&cancel.tasks));
+        let (mut spared, is_gentle) = (Vec::new(), !cancel.force && cancel.replaced_by.is_none());
         for &task in &cancel.tasks {
-            self.note_named(cx, task, cancel, &families);
+            self.note_named(cx, task, cancel.selected_by);
             if self.reaches_revived(cx, task, cancel.selected_by) {
                 spared.extend(self.cancel_revived(task, cx.now(), cx.settings, out));
             }
             let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
             if row.state.ended() {
-                let is_dead = row.state == State::Dead;
-                if is_dead && !cancel.force && cancel.replaced_by.is_none() {
-                    self.cancel_dead(cx, task, cancel);
+                if row.state == State::Dead && is_gentle && !cx.is_outsider {
+                    self.cancel_dead(cx, task, cancel.reason);
                 }
                 reply.ended.push(task);
             } else if self.matter(task).is_some_and(|matter| matter != Matter::Task) && cx.rank == Rank::Agent
@@ -86,7 +88,7 @@ impl Queues {
                 return Err(refusal::denied(format!(
                     "task {task} is a question for people, and only a person or an admin may cancel it"
                 )));
-            } else if !cancel.force && cancel.replaced_by.is_none() {
+            } else if is_gentle {
                 let goes_on = self.cancel_tree(task, cancel.reason, cx.now(), cx.settings, out);
                 reply.compensating.extend(goes_on.then_some(task));
                 reply.tasks.push(task);
@@ -164,103 +166,49 @@ impl Queues {
         }
     }
 
-    pub(super) fn retry(&mut self, cx: &Context<'_>, retry: &Retry<'_>, out: &mut Out) -> Verdict {
-        let is_chosen = retry.children.is_some() || retry.keep || !retry.again.is_empty();
-        if retry.from.is_some() && !retry.again.is_empty() {
-            return Err(refusal::invalid("`from` and `again` exclude each other; send one of them"));
-        }
-        let is_skipped =
-            |task: &Serial| retry.selected_by.is_some_and(|filter| self.is_stopped_for(*task, filter));
-        let (skipped, tasks): (Vec<_>, Vec<_>) = retry.tasks.iter().copied().partition(is_skipped);
-        for &task in &tasks {
-            let redoes = retry.from.is_some() || !retry.again.is_empty();
-            if self.state_of(task).is_some_and(|it| it.ended() && (it != State::Done || redoes)) {
-                self.check_retry(task, retry)?;
+    /// Before the retry of a task: refuses to go past a question of the node. A person's retry is the yes to an approval.
+    pub(super) fn check_approval(&mut self, cx: &Context<'_>, task: Serial) -> Result<(), Refusal> {
+        match self.matter(task) {
+            Some(Matter::Task) if self.asks_again(task) => {}
+            Some(Matter::Task) if cx.rank >= Rank::Person => {
+                self.with_extra(task, |extra| {
+                    (extra.matter, extra.question, extra.answered) = (None, None, None);
+                });
+                let_go(&mut self.tables.answers, &mut self.tables.bytes, task);
             }
-        }
-        if let Some(step) = retry.from.filter(|_| !tasks.is_empty()) {
-            self.rewind(cx, retry, step, out)?;
-        }
-        let mut reply = Retried { tasks: Vec::new(), kept: Vec::new(), skipped, left: Vec::new() };
-        for task in tasks {
-            let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
-            if !row.state.ended() && !retry.again.is_empty() {
-                return Err(refusal::conflict(format!(
-                    "task {task} is {}; wait for its end, or cancel it, before you repeat its steps",
-                    row.state
-                )));
-            }
-            let is_redone = row.state == State::Done && !retry.again.is_empty();
-            if !matches!(row.state, State::Dead | State::Cancelled) && retry.from.is_none() && !is_redone {
-                reply.kept.push(task);
-                continue;
-            }
-            match self.matter(task) {
-                Some(Matter::Task) if self.asks_again(task) => {}
-                Some(Matter::Task) if cx.rank >= Rank::Person => {
-                    self.with_extra(task, |extra| {
-                        (extra.matter, extra.question, extra.answered) = (None, None, None);
-                    });
-                    let_go(&mut self.tables.answers, &mut self.tables.bytes, task);
-                }
-                matter if matter == Some(Matter::Task) || cx.needs_yes => {
-                    return Err(refusal::denied(format!(
+            matter if matter == Some(Matter::Task) || cx.needs_yes => {
+                return Err(refusal::denied(format!(
                         "task {task} needs a person's yes; push it again to ask for it, or ask a person to retry it"
                     )).because(Reason::NeedsApproval));
-                }
-                Some(Matter::Firing) => {
-                    return Err(refusal::conflict(format!(
-                        "task {task} was a question about a schedule; fire that with `synod schedule fire`"
-                    )));
-                }
-                Some(Matter::Restore) => {
-                    return Err(refusal::conflict(format!(
-                        "task {task} was a question after a restore; see `synod inbox`, or retry the tasks that it has cancelled"
-                    )));
-                }
-                Some(_) => {
-                    return Err(refusal::conflict(format!(
-                        "task {task} was a question about a limit; it is asked again when the limit is reached again"
-                    )));
-                }
-                None => {}
             }
-            if retry.from.is_none() && !cx.is_outsider {
-                reply.left.extend(self.stopped_revivals(task));
+            Some(Matter::Firing) => {
+                return Err(refusal::conflict(format!(
+                    "task {task} was a question about a schedule; fire that with `synod schedule fire`"
+                )));
             }
-            let before = (retry.force || is_chosen).then(|| self.reopened(task));
-            if !retry.force || !retry.keep && self.needs_keep(task) {
-                self.check_lost_keys(task)?;
+            Some(Matter::Restore) => {
+                return Err(refusal::conflict(format!(
+                    "task {task} was a question after a restore; see `synod inbox`, or retry the tasks that it has cancelled"
+                )));
             }
-            if retry.force {
-                self.reopen_by_force(task);
-                if retry.keep {
-                    self.withdraw_cancel(task);
-                }
+            Some(_) => {
+                return Err(refusal::conflict(format!(
+                    "task {task} was a question about a limit; it is asked again when the limit is reached again"
+                )));
             }
-            if is_redone {
-                self.warn_parent(task, cx.settings.rules());
-                self.forget_result(task);
-            }
-            self.retry_one(cx, task, out)?;
-            self.note_retry(task, true, cx.settings.rules());
-            if let Some(before) = before {
-                self.settle_steps(cx, task, retry, &before, out)?;
-            }
-            if cx.settings.rules().asks_before_retries() {
-                self.settle_children(cx, task, retry, out)?;
-            }
-            reply.tasks.push(task);
+            None => {}
         }
-        reply.left.retain(|task| self.is_stopped_revival(*task));
-        reply.left = self.reached_of(cx, reply.left);
-        out.reply(&reply)
+        Ok(())
     }
 
     /// Lets an ended task begin again, or wait for the answer to its open question.
-    pub(super) fn retry_one(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) -> Result<(), Refusal> {
-        self.retry_run(task, cx.settings.rules())?;
-        self.revive_task(task, cx.now(), out)?;
+    pub(super) fn revive_task(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        out: &mut Out,
+    ) -> Result<(), Refusal> {
+        self.renew_task(task, cx.now(), out)?;
         self.forget_stop(task);
         self.hold_again(cx, task, out);
         let open = self.open_question(cx, task);
@@ -279,7 +227,7 @@ impl Queues {
     }
 
     /// Gives a dead or cancelled task new attempts, and its unique key and concurrency key back.
-    fn revive_task(&mut self, task: Serial, now: Millis, out: &mut Out) -> Result<(), Refusal> {
+    fn renew_task(&mut self, task: Serial, now: Millis, out: &mut Out) -> Result<(), Refusal> {
         let queue = self.tables.tasks.get(task).map_or(0, |row| row.queue);
         self.free_kept_unique(task);
         self.begin_terms(task, now, out);

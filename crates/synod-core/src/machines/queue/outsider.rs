@@ -56,6 +56,8 @@ fn is_plain(push: &Push<'_>) -> bool {
             budget: None,
             account: None,
             unattended: false,
+            shielded: _,
+            checked: false,
             labels,
             after,
         } if after.is_empty() && labels.is_empty()
@@ -164,6 +166,7 @@ impl Queues {
             usage: None,
             labels: Vec::new(),
             account: None,
+            cancel: None,
         })
     }
 

@@ -172,7 +172,11 @@ impl Queues {
             Some(key) => self.covered_by(key),
             None => self.owners_of(task).filter(pays).last().into_iter().chain([task]).collect(),
         };
-        let refunds = self.after_trouble(&tasks);
+        let is_pushed_refund = |task: &Serial| self.is_shielded(*task) && !self.tables.owners.has(*task);
+        let refunds = match settings.rules().replays_by_rules() {
+            true => tasks.iter().copied().filter(is_pushed_refund).collect(),
+            false => self.after_trouble(&tasks),
+        };
         for task in tasks {
             if !self.is_unfinished(task) || self.tables.winding_up.has(task) {
                 continue;

@@ -43,6 +43,7 @@ impl Queues {
             account: push.account,
             unattended: push.unattended,
             labels: push.labels.clone(),
+            shielded: push.shielded,
         };
         let mut pushed = match (push.step, push.fence) {
             (None, None) => self.add(cx, queue, push.queue, &task, None, out)?,
@@ -274,6 +275,7 @@ impl Queues {
             trace: cx.trace.filter(|_| cx.settings.rules().limits_fleets()).map(Into::into),
             tracestate: cx.carried[0].clone(),
             baggage: cx.carried[1].clone(),
+            is_shielded: task.shielded,
             ..Extra::default()
         };
         if extra == Extra::default() {

@@ -193,7 +193,7 @@ record! {
         tracestate: Option<Box<str>>,
         /// The `baggage` of its trace.
         baggage: Option<Box<str>>,
-        /// Whether no retry by a filter should take back its cancel; see `run/stops.rs`.
+        /// Whether no retry by a filter should take back its cancel; see `run/cancellers.rs`.
         is_dropped: bool,
         /// The filter of the cancel that has stopped it.
         stopped_by: Option<Box<str>>,
@@ -201,12 +201,14 @@ record! {
         was_held: bool,
         /// Whether only its parent has dropped it, which wants it back in a retry.
         is_dismissed: bool,
-        /// Whether it was withdrawn while a retry above it had yet to reach it.
+        /// Frozen: whether it was withdrawn while a retry above it had yet to reach it.
         outlasts_retry: bool,
-        /// Whether it is a child, and its last retry has not come from its parent.
+        /// Frozen: whether it is a child, and its last retry has not come from its parent.
         is_retried_alone: bool,
-        /// The first two agents that have cancelled it by its number or by a purge.
+        /// Frozen: the first two agents that have cancelled it by its number or by a purge.
         cancellers: Vec<Serial>,
+        /// Whether a shielded step has pushed or spawned it.
+        is_shielded: bool,
     }
     /// A task and everything that it led to.
     #[derive(Default)]

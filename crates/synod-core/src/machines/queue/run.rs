@@ -13,46 +13,51 @@
 //! - Only unfinished tasks wait for exclusive keys. Only they and lingering leases hold them.
 //! - The places, bytes and memory that are counted are those of the kept steps, chunks, signals and entries.
 //!
-//! Modules: `rows`, `store` (places, limits), `order` (numbers of outcomes), `step`, `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `child`, `output`, `transcript`, `reopen` (failures), `cancel`, `missed` (a cancel after the last call), `revived` (children that were retried alone), `stops` (who has cancelled), `withdrawn` (children that stay cancelled), `refunds` (what a cancel by label leaves), `again` (retries, restarts), `undone`, `handled`, `outdated` and `doubts` (what a retry refuses and asks), `show`, `check`.
+//! Modules:
+//! - records: `rows`, `store` (places, limits), `order` (numbers, warnings), `step`, `output`, `transcript`, `seal` and `pack`
+//! - waits: `suspend`, `wait`, `signal`, `question`, `turn` and `linger` (exclusive keys), `deadlock`, `child`
+//! - failures: `failures` (rules 3 and 4), `doubts` (rule 7)
+//! - cancels: `cancellation` (the states), `cancel` (grace periods), `cancellers`, `missed` (after the last call), `revived`
+//! - retries: `retry` (the forms), `rewind` (`from`, restarts), `rejoin` (children)
+//! - queries: `show`, `why`, `stall`; and `check`
+//! - `frozen`: failures, cancels and retries up to fold version 34
 
-mod again;
 mod cancel;
+mod cancellation;
+mod cancellers;
 #[cfg(debug_assertions)]
 mod check;
 mod child;
+mod deadlock;
 mod doubts;
-mod fallbacks;
-mod handled;
+mod failures;
+mod frozen;
 mod linger;
 mod missed;
 mod order;
-mod outdated;
 mod output;
 mod pack;
 mod question;
-mod redone;
-mod refunds;
-mod reopen;
+mod rejoin;
+mod retry;
 mod revived;
+mod rewind;
 mod rows;
 mod seal;
 mod show;
 mod signal;
 mod stall;
 mod step;
-mod stops;
 mod store;
 mod suspend;
 mod transcript;
 mod turn;
-mod undone;
 mod wait;
-mod withdrawn;
+mod why;
 
-pub(super) use cancel::UNFOLLOWED;
+pub(super) use cancellation::CancelEvent;
+pub(super) use failures::unhandled;
 pub(super) use question::check_details;
-pub(super) use refunds::Refunds;
-pub(super) use reopen::{Reopening, Sequel, unhandled};
 pub(super) use rows::{
     Awaits, ChunkRow, Course, EntryRow, Owner, Run, SignalRow, StepRow, Transcribed, Used,
 };

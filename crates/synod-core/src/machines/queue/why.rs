@@ -11,7 +11,6 @@ impl Queues {
         let mut because: Vec<Box<str>> = Vec::new();
         let mut say = |sentence: String| because.push(sentence.into());
         let mut next = Millis(0);
-        let retry = || self.retry_advice(task, view.settings.rules());
         match row.state {
             State::Waiting => next = self.why_waiting(view, task, row, &mut say),
             State::Ready => match self.why_limited(task, row, view.moment.time, &mut say) {
@@ -57,10 +56,15 @@ impl Queues {
                     row.attempts,
                     row.attempts_max
                 ));
-                say(retry());
             }
-            State::Cancelled => say(format!("cancelled at {}; {}", view.clock(row.at), retry())),
+            State::Cancelled => say(format!("cancelled at {}", view.clock(row.at))),
         }
+        let remedies = if self.has_failed(task) { self.remedies(task) } else { Vec::new() };
+        if self.has_failed(task) && remedies.is_empty() {
+            say(format!("retry it with `synod queue retry {task}`"));
+        }
+        let remedy = (!remedies.is_empty()).then(|| remedies.join("\n").into());
+        remedies.into_iter().for_each(&mut say);
         if row.state == State::Ready || row.state == State::Waiting && !self.tables.awaits.has(task) {
             self.failing_workers(self.queue_of(task), view.moment.time, view.settings)
                 .into_iter()
@@ -95,7 +99,7 @@ impl Queues {
                 reasons::shown(&last.reason)
             ));
         }
-        Ok(Because { state: row.state, because, next })
+        Ok(Because { state: row.state, because, next, remedy })
     }
 
     pub(super) fn why_waiting(

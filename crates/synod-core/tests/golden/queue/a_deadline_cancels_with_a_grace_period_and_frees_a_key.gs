@@ -44,7 +44,7 @@
 {"state":"leased","over":[0],"after":2,"cancelling":false}
   queue.cancelled {"task":2}
   queue.ready {"task":4}
-{"state":"cancelled","because":["cancelled at 00:00:02 UTC; retry it with `synod queue retry 2`","it has 2 steps, the last is `(cancel)`; list them with `synod queue steps 2`","it has ended before it had handled its cancel; a retry continues with that","signals that it has not received: 1 (`go`)","warning: its grace period ended before it had handled its cancel; check its steps, and raise `cancel_grace`","attempt 1 by `heron` ended at 00:00:02 UTC: cancelled: its deadline has passed"],"next":0}
+{"state":"cancelled","because":["cancelled at 00:00:02 UTC","retry it with `synod queue retry 2`","it has 2 steps, the last is `(cancel)`; list them with `synod queue steps 2`","it has ended before it had handled its cancel; a retry continues with that","signals that it has not received: 1 (`go`)","warning: its grace period ended before it had handled its cancel; check its steps, and raise `cancel_grace`","attempt 1 by `heron` ended at 00:00:02 UTC: cancelled: its deadline has passed"],"next":0}
 {"task":2,"state":"cancelled","existing":true}
   queue.pushed {"queue":"q","task":9,"state":"ready"}
 {"task":9,"state":"ready","existing":false}

@@ -38,4 +38,4 @@
   queue.cancelled {"task":6}
   queue.cancelled {"task":2}
   queue.retried {"task":2}
-{"tasks":[2],"kept":[],"skipped":[],"left":[6]}
+{"tasks":[2],"kept":[],"skipped":[],"left":[]}

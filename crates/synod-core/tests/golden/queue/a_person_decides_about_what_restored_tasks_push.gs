@@ -28,7 +28,7 @@
 
 # A no cancels them, and the question is not one to retry.
 > owner queue.answer {"task":100000006,"answer":"cancel them","choice":2}
-> owner queue.retry {"tasks":[100000006],"again":["x"]}
+> owner queue.retry {"tasks":[100000006],"again":["x"],"force":true}
 > heron queue.push {"queue":"mail"}
 ---
   agent.met {"agent":"owner","id":100000009}

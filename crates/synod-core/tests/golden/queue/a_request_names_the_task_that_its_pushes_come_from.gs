@@ -162,7 +162,7 @@ stale: task 26 was cancelled; stop working on it, or give its worker a grace per
   queue.pushed {"queue":"chain","task":31,"state":"ready"}
   queue.cancelled {"task":31}
 {"replies":[{"state":"done","tasks":[]},{"task":31,"state":"cancelled","existing":false}]}
-{"state":"cancelled","because":["cancelled at 00:00:01 UTC; retry it with `synod queue retry 31`","task 28, above it, was cancelled on its own, or its run no longer needed it, so a retry by a filter skips both","cancelled: task 28 had been cancelled when it pushed this one"],"next":0}
+{"state":"cancelled","because":["cancelled at 00:00:01 UTC","retry it with `synod queue retry 31`","task 28, above it, was cancelled on its own, or its run no longer needed it, so a retry by a filter skips it","cancelled: task 28 had been cancelled when it pushed this one"],"next":0}
 
 # What it pushes once it knows is its compensation.
 > owl queue.push {"queue":"chain","labels":["tenant=4"]}

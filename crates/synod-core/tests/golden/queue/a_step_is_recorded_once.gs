@@ -13,7 +13,7 @@
 > ask queue.steps {"task":2,"name":"plan","occurrence":1,"brief":true}
 > ask queue.why {"task":2}
 > heron queue.finish {"task":2,"fence":5,"result":1}
-> owner queue.retry {"tasks":[2],"from":"plan","occurrence":2}
+> owner queue.retry {"tasks":[2],"from":"plan#2"}
 > heron queue.claim {"queue":"q"}
 > ask queue.steps {"task":2}
 ---

@@ -20,4 +20,4 @@
 {"state":"waiting","because":["it needs no worker while it waits for the sleep `month` until 1970-01-31 00:00:01 UTC, or the signal `stop` until 12:00:00 UTC","it becomes ready at 12:00:00 UTC","it has 2 steps, the last is `stop`; list them with `synod queue steps 2`"],"next":43200000}
   queue.cancelled {"task":2}
 {"tasks":[2],"ended":[],"left":[],"compensating":[]}
-{"state":"cancelled","because":["cancelled at 1970-01-01 00:00:01 UTC; retry it with `synod queue retry 2`","it has 2 steps, the last is `stop`; list them with `synod queue steps 2`","it was cancelled on its own, or its run no longer needed it, so a retry by a filter skips it"],"next":0}
+{"state":"cancelled","because":["cancelled at 1970-01-01 00:00:01 UTC","retry it with `synod queue retry 2`","it has 2 steps, the last is `stop`; list them with `synod queue steps 2`","it was cancelled on its own, or its run no longer needed it, so a retry by a filter skips it"],"next":0}

@@ -9,17 +9,8 @@
 //! A task that dies or runs out of time keeps its cancel, and a retry continues the compensation.
 
 use super::super::*;
-use super::stops::Canceller;
-
-/// The name of the step that tells the program of the cancel.
-const CANCEL: &str = "(cancel)";
-
-/// Follows the name of a step in a warning. The SDKs use the same words.
-pub(super) const BETWEEN_TRIES: &str = "was cancelled between two tries";
-
-/// The warning for a task that ends after its cancel without another step.
-pub(in super::super) const UNFOLLOWED: &str =
-    "no step has followed its cancel; if the cancel has stopped a compensation, make those steps `shielded`";
+use super::cancellation::CANCEL;
+use super::cancellers::Canceller;
 
 const UNHANDLED: &str =
     "its grace period ended before it had compensated; raise `cancel_grace`, and retry it";
@@ -42,9 +33,8 @@ impl Queues {
             return false;
         };
         if !self.is_cancelling(task) {
-            self.with_course(task, |course| {
-                (course.cancel, course.has_passed_cancel) = (Some(reason.unwrap_or_default().into()), false);
-            });
+            self.move_cancel(task, CancelEvent::Request(reason.unwrap_or_default()));
+            self.with_course(task, |course| course.has_passed_cancel = false);
             self.tables.deadlines.set(task, now.plus(grace_ms));
             self.announce(task);
             // A budget that is used up must not keep it from compensating.
@@ -92,29 +82,19 @@ impl Queues {
         let has_begun = self.cancel_step(task).is_some() || self.tables.spawned.first_under(task).is_some();
         let kept = self.course(task).cancel.filter(|_| has_begun);
         self.cancel_one(task, reason, cx.now(), cx.settings, out);
-        if kept.is_some() {
-            self.with_course(task, |course| course.cancel = kept);
+        if let Some(reason) = kept {
+            self.move_cancel(task, CancelEvent::Request(&reason));
         }
     }
 
-    /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates.
-    ///
-    /// A child does not keep it if its parent has sent the cancel, or has made up for it.
-    pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>) {
-        let reason = cancel.reason;
-        let is_withdrawn = !self.is_own_child(cx, task);
-        let is_selected =
-            (cancel.selected_by.is_some() || is_withdrawn) && self.left_behind_by(task).is_none();
-        if !cx.is_outsider
-            && self.course(task).grace_ms.is_some()
-            && (is_selected || self.tables.owners.get(task).is_none())
-            && !self.has_given_up(task)
-            && self.undoing_since(task).is_none()
+    /// Lets a dead run keep its cancel, so that a retry compensates. It needs none if it or its parent has done so.
+    pub(in super::super) fn cancel_dead(&mut self, cx: &Context<'_>, task: Serial, reason: Option<&str>) {
+        let is_settled = || self.has_given_up(task) || self.gone_on_without(task).is_some();
+        if self.has_grace(task) && !self.is_cancelling(task) && !self.is_own_child(cx, task) && !is_settled()
         {
+            self.move_cancel(task, CancelEvent::Request(reason.unwrap_or_default()));
             // Its death has cancelled its children.
-            self.with_course(task, |course| {
-                (course.cancel, course.has_passed_cancel) = (Some(reason.unwrap_or_default().into()), true);
-            });
+            self.with_course(task, |course| course.has_passed_cancel = true);
         }
     }
 
@@ -132,35 +112,6 @@ impl Queues {
                 row.order = None;
             }
         }
-    }
-
-    pub(crate) fn is_cancelling(&self, task: Serial) -> bool {
-        self.tables.courses.get(task).is_some_and(|course| course.cancel.is_some())
-    }
-
-    pub(crate) fn has_grace(&self, task: Serial) -> bool {
-        self.tables.courses.get(task).is_some_and(|course| course.grace_ms.is_some())
-    }
-
-    /// The step by which the program has learnt of its cancel.
-    pub(in super::super) fn cancel_step(&self, task: Serial) -> Option<u32> {
-        self.tables.courses.get(task)?.grace_ms?;
-        self.recorded_cancel(task)
-    }
-
-    /// The same from the steps alone, which is all that `opened` has of a sealed task.
-    pub(super) fn recorded_cancel(&self, task: Serial) -> Option<u32> {
-        self.find_step(task, StepKind::Cancel, None, CANCEL, None).map(|(number, _)| number)
-    }
-
-    /// Whether a call has followed the cancel.
-    pub(super) fn follows_cancel(&self, task: Serial) -> bool {
-        self.recorded_cancel(task).is_some_and(|number| !self.followers(task, number).1.is_empty())
-    }
-
-    /// Whether the program has yet to learn of its cancel.
-    pub(in super::super) fn owes_cancel(&self, task: Serial) -> bool {
-        self.is_cancelling(task) && self.cancel_step(task).is_none()
     }
 
     pub(super) fn note_underway(&mut self, task: Serial, is_underway: bool) {
@@ -223,7 +174,7 @@ impl Queues {
         let steps = self.steps_after(task, 0).map(|(_, row)| row).filter(|row| row.kind == StepKind::Step);
         let failing = steps.filter(|row| row.has_failed() && row.is_again() && is_innermost(row));
         let advice = "check whether it had its effect, or make it `shielded`";
-        let text = |row: &StepRow| format!("`{:.200}` {BETWEEN_TRIES}; {advice}", row.name);
+        let text = |row: &StepRow| format!("`{:.200}` was cancelled between two tries; {advice}", row.name);
         for warning in failing.map(text).collect::<Vec<_>>() {
             self.warn(task, &warning);
         }
@@ -350,12 +301,11 @@ impl Queues {
         settings: &Settings,
         out: &mut Out,
     ) {
-        if self.is_cancelling(task) {
-            let kept = self.course(task).cancel;
+        if let Some(reason) = self.course(task).cancel {
             if self.excuse_line(task, now) || self.awaits_renewal(task, now) {
                 return;
             }
-            if kept.is_some() && self.tables.tasks.get(task).is_some_and(|row| row.state == State::Ready) {
+            if self.state_of(task) == Some(State::Ready) {
                 self.tables.deadlines.del(task);
                 return;
             }
@@ -364,11 +314,14 @@ impl Queues {
                 true => self.cancel_one(task, Some(UNHANDLED), now, settings, out),
                 false => self.complete_cancel(task, now, settings, out),
             }
-            return self.with_course(task, |course| course.cancel = kept);
+            return self.move_cancel(task, CancelEvent::Request(&reason));
         }
         self.tables.deadlines.del(task);
         self.note_canceller(task, Canceller::Other, settings.rules());
-        self.cancel_revived_unasked(task, now, settings, out);
+        match settings.rules().replays_by_rules() {
+            true => drop(self.cancel_revived(task, now, settings, out)),
+            false => self.cancel_revived_unasked_v34(task, now, settings, out),
+        }
         let (reason, is_leased) = ("its deadline has passed", self.tables.leases.has(task));
         if !self.cancel_tree(task, Some(reason), now, settings, out) && !is_leased {
             self.note_cancel(task, reason, now, out);

@@ -1,8 +1,8 @@
 //! Children: tasks that a step spawns, and that do not outlive their parent.
 
 use super::super::*;
+use super::cancellers::Canceller;
 use super::rows::Details;
-use super::stops::Canceller;
 use crate::entry::Payload;
 use crate::machines::Usage;
 use crate::refusal;
@@ -36,16 +36,25 @@ impl Queues {
         }
         self.held_lease(cx, parent, fence, "spawn a child of")?;
         self.keep(cx, parent, None, true);
+        if push.checked {
+            self.begin_checks(parent);
+        }
         let known = self.find_step(parent, StepKind::Child, push.inside, name, push.occurrence);
         let (is_ordered, mut replaced) = (cx.settings.rules().numbers_outcomes(), None);
         let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
         if let Some((number, child, is_again)) =
             known.and_then(|(number, row)| Some((number, row.child()?, row.is_again())))
         {
-            if is_again {
-                self.check_same_input(parent, number, push.input)?;
-            }
-            if !is_again || self.retry_child(cx, child, Owner { parent, step: number, depth }, queue, out)? {
+            let owner = Owner { parent, step: number, depth };
+            let goes_on = match (is_again, cx.settings.rules().replays_by_rules()) {
+                (false, _) => true,
+                (true, true) => self.retry_child(cx, child, owner, queue, out)?,
+                (true, false) => {
+                    self.check_same_input(parent, number, push.input)?;
+                    self.retry_child_v34(cx, child, owner, queue, out)?
+                }
+            };
+            if goes_on {
                 return Ok(Pushed {
                     task: child,
                     state: self.state_of_child(parent, number, child),

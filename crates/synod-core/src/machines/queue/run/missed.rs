@@ -52,11 +52,4 @@ impl Queues {
             self.warn(task, MISSED);
         }
     }
-
-    /// When its parent takes the result after all.
-    pub(super) fn forget_missed_cancel(&mut self, task: Serial) {
-        if self.tables.courses.get(task).is_some_and(|it| it.warnings.iter().any(|it| **it == *MISSED)) {
-            self.with_course(task, |course| course.warnings.retain(|it| **it != *MISSED));
-        }
-    }
 }

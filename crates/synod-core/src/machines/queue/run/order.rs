@@ -5,8 +5,8 @@
 //! The end of a child has no number until a wait for it ends.
 
 use super::super::*;
+use super::frozen;
 use super::rows::Course;
-use synod_values::steps::{KEPT, REOPENED};
 
 /// How many warnings of a task are kept: the newest ones.
 const WARNINGS_MAX: usize = 5;
@@ -83,18 +83,40 @@ impl Queues {
     }
 
     pub(in super::super) fn warn(&mut self, task: Serial, warning: &str) {
-        self.with_course(task, |Course { warnings, is_forced, .. }| {
-            warnings.retain(|known| **known != *warning);
-            warnings.push(warning.into());
-            if warnings.len() > WARNINGS_MAX {
-                // Workers learn from these that no replay can follow all records, and that outdated ones may stay.
-                let kept = warnings.iter().position(|it| **it == *KEPT);
-                let reopened =
-                    warnings.iter().rposition(|it| (*is_forced || kept.is_some()) && it.contains(REOPENED));
-                warnings
-                    .remove((0..WARNINGS_MAX).find(|at| ![kept, reopened].contains(&Some(*at))).unwrap_or(0));
+        self.with_course(task, |course| {
+            course.warnings.retain(|known| **known != *warning);
+            course.warnings.push(warning.into());
+            if course.warnings.len() > WARNINGS_MAX {
+                let oldest = course.checked_after.map_or_else(|| frozen::evicted(course), |_| 0);
+                course.warnings.remove(oldest);
             }
         });
+    }
+
+    /// Before a record of a worker that checks its replays. The earlier records are exempt.
+    pub(super) fn begin_checks(&mut self, task: Serial) {
+        if self.tables.courses.get(task).is_none_or(|course| course.checked_after.is_none()) {
+            self.begin_course(task);
+            self.settle_forced(task);
+            let newest = self.run(task).newest;
+            self.with_course(task, |course| course.checked_after = Some(newest));
+        }
+    }
+
+    /// The number of the newest record that a replay may leave unused.
+    pub(super) fn forced(&self, task: Serial) -> u32 {
+        match self.tables.courses.get(task) {
+            Some(course) if course.checked_after.is_none() && frozen::was_forced(course) => {
+                self.run(task).newest
+            }
+            course => course.and_then(|course| course.forced).unwrap_or(0),
+        }
+    }
+
+    /// Stores that number, which release 0.4 has left to the words of warnings.
+    pub(super) fn settle_forced(&mut self, task: Serial) {
+        let forced = Some(self.forced(task)).filter(|number| *number > 0);
+        self.with_course(task, |course| (course.forced, course.is_forced) = (forced, false));
     }
 
     /// After a new result or wait: earlier failures no longer count against the task and its worker.

@@ -49,11 +49,11 @@ record! {
         has_failed: bool,
         /// The outcomes that ended the last failed attempt.
         escaped: Vec<u32>,
-        /// Whether that attempt was strict.
+        /// Frozen: whether that attempt was strict.
         is_strict: bool,
-        /// Whether it ended with an error of the program itself, and nothing was recorded since.
+        /// Frozen: whether it ended with an error of the program itself, and nothing was recorded since.
         is_stuck: bool,
-        /// Whether an operator has retried the task since.
+        /// Frozen: whether an operator has retried the task since.
         is_retried: bool,
         /// How long it may compensate after a cancel.
         grace_ms: Option<u64>,
@@ -75,18 +75,22 @@ record! {
         owes_repeat: bool,
         /// Whether its cancel has stopped waiting for a step that keeps failing.
         has_waited: bool,
-        /// Whether `force` has reopened a failure that results had followed.
+        /// Frozen: whether `force` has reopened a failure that results had followed.
         is_forced: bool,
         /// Whether a retry of its parent has put a new child in its place.
         is_replaced: bool,
         /// Whether a step has ever failed in doubt.
         has_doubted: bool,
-        /// The series of the names of the failed items that an operator has repeated.
+        /// Frozen: the series of the names of the failed items that an operator has repeated.
         batches: Vec<Box<str>>,
-        /// Whether the failures that a fallback has replaced were left out when the others were reopened.
+        /// Frozen: whether the failures that a fallback has replaced were left out when the others were reopened.
         has_spared: bool,
         /// Whether its last pause was forgotten to raise a cancel, and no holder was interrupted since.
         has_repeated_pause: bool,
+        /// The newest number before the first record of a worker that checks its replays.
+        checked_after: Option<u32>,
+        /// The newest number at its last forced retry.
+        forced: Option<u32>,
     }
     /// A payload in the log.
     #[derive(Copy)]
@@ -148,7 +152,7 @@ record! {
         restarts: Option<u32>,
         /// Whether it may have had its effect although it has failed.
         is_in_doubt: bool,
-        /// Whether its child was retried after it had given this result.
+        /// Frozen: whether its child was retried after it had given this result.
         is_redone: bool,
         /// If it was repeated: the `seen` of its first call. With it, a replay tells which round of a loop it belongs to.
         place: Option<u32>,

@@ -1,15 +1,14 @@
-//! Queries of steps and trees, and the sentences about them in `why`.
+//! Queries of steps and trees.
 
 use super::super::*;
 use crate::calendar::dated;
 use crate::machine::Machine as _;
-use crate::machines::{COUNTERS, Pager, Usage, amount};
+use crate::machines::{Pager, Usage};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
-use synod_values::steps::{CANCELLING, OWES_COMPENSATION, OWN_ERROR};
 use synod_values::titles;
 
-/// How many waits, and how many children or signals, a sentence names.
+/// How many waits, and how many children, a sentence names.
 const WAITS_MAX: usize = 100;
 const NAMED_MAX: usize = 5;
 /// The longest body in a tree, in bytes.
@@ -21,7 +20,7 @@ fn is_plain(row: &StepRow) -> bool {
     is_known && row.inside.is_none() && !row.is_again()
 }
 
-fn shown(number: u32, row: &StepRow, list: &ListSteps<'_>) -> StepShown {
+fn shown(number: u32, row: &StepRow, exempt: Option<Exemption>, list: &ListSteps<'_>) -> StepShown {
     let details = row.details.as_deref().cloned().unwrap_or_default();
     StepShown {
         name: row.name.clone(),
@@ -54,11 +53,12 @@ fn shown(number: u32, row: &StepRow, list: &ListSteps<'_>) -> StepShown {
         restarts: details.restarts.filter(|_| list.all),
         place: row.place().filter(|_| list.all),
         keyed: details.is_keyed && list.all,
+        exempt: exempt.filter(|_| list.all),
     }
 }
 
 /// Its name without what a program has added. The subtasks of coding agents end with a short hash.
-fn title(row: &StepRow) -> Option<Box<str>> {
+pub(super) fn title(row: &StepRow) -> Option<Box<str>> {
     let is_hash = |word: &str| word.len() == 8 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
     match row.kind {
         StepKind::Step => Some(titles::title(&row.name).into()).filter(|title| *title != row.name),
@@ -85,6 +85,12 @@ impl Queues {
         if list.transcript {
             return Ok(self.transcript(view, list, after));
         }
+        let (forced, checked_after) =
+            (self.forced(task), self.tables.courses.get(task).and_then(|it| it.checked_after));
+        let exempt = |number: u32| match number <= forced {
+            true => Some(Exemption::Forced),
+            false => checked_after.is_none_or(|last| number <= last).then_some(Exemption::Input),
+        };
         let own = self.opened(task);
         let rows: Box<dyn Iterator<Item = (u32, &StepRow)>> = match list.name.zip(list.occurrence) {
             Some((name, occurrence)) => Box::new(own.steps_named(task, list.inside, name, Some(occurrence))),
@@ -97,7 +103,7 @@ impl Queues {
                 && list.name.is_none_or(|name| *row.name == *name)
                 && (list.since.is_none() || row.order > list.since)
                 && list.inside.is_none_or(|path| row.inside.as_deref() == Some(path));
-            fits.then(|| (bytes + row.text_bytes() as u64, shown(number, row, list)))
+            fits.then(|| (bytes + row.text_bytes() as u64, shown(number, row, exempt(number), list)))
         });
         let grace_ms = if list.all { self.course(task) } else { Course::default() }.grace_ms;
         Ok(StepsShown {
@@ -237,139 +243,5 @@ impl Queues {
             _ => waits.push(format!("its children {}", children.join(", "))),
         }
         Some(waits.join(", or ").into())
-    }
-
-    fn warnings(&self, task: Serial) -> impl Iterator<Item = &str> {
-        let stored = self.tables.courses.get(task).into_iter().flat_map(|course| &course.warnings);
-        stored.map(|warning| &**warning).filter(|warning| !super::turn::is_about_conversation(warning))
-    }
-
-    /// Sentences about the keys, deadline, unread signals and warnings of a task.
-    pub(in super::super) fn why_course(&self, view: &View<'_>, task: Serial, say: &mut impl FnMut(String)) {
-        for ((_, number), (key, _)) in
-            self.tables.turns_of.range((task, 0)..=(task, u32::MAX)).take(NAMED_MAX)
-        {
-            say(match self.blocked_by(task, *number) {
-                Some((_, holder)) => self.why_blocked(key, holder),
-                None => format!("it holds the key `{key}`"),
-            });
-        }
-        if let Some(at) = self.tables.deadlines.get(task).map(|at| view.clock(at)) {
-            say(match self.is_cancelling(task) {
-                true => format!(
-                    "{CANCELLING} may compensate until {at}; `synod queue cancel {task} --force` ends it now"
-                ),
-                false => format!("it is cancelled at {at}, unless it has ended"),
-            });
-        } else if self.is_cancelling(task) && self.is_stranded(task) {
-            say("it has died after its cancel, and has nothing to undo".into());
-        } else if self.is_cancelling(task) {
-            let when =
-                if self.tables.awaits.has(task) { "its children have ended" } else { "a worker takes it" };
-            say(match self.is_unfinished(task) {
-                true => format!(
-                    "{CANCELLING} compensates when {when}; `synod queue cancel {task} --force` ends it now"
-                ),
-                false if self.has_given_up(task) => "a step of its compensation has failed for good".into(),
-                false if self.has_own_error(task) && self.owes_cancel(task) => format!(
-                    "it {OWN_ERROR} before it had handled its cancel, and handles that only if a retry gets past the error; check whether it has compensated"
-                ),
-                false => format!("it has ended before it had handled its cancel; {OWES_COMPENSATION}"),
-            });
-        } else if self.owes_compensation(task) {
-            say(format!("it has died while it handled a failure; {OWES_COMPENSATION}"));
-        }
-        self.why_not_undone(task, say);
-        if self.shows_question(task) && self.tables.leases.has(task) {
-            say("it has a question while its steps run; see `synod inbox`".into());
-        }
-        let mut names: Vec<&str> = self.unread(task).map(|(_, signal)| &*signal.name).collect();
-        if let count @ 1.. = names.len() {
-            names.dedup();
-            names.truncate(NAMED_MAX);
-            say(format!("signals that it has not received: {count} (`{}`)", names.join("`, `")));
-        }
-        if self.tables.tasks.get(task).is_some_and(|row| row.state == State::Done) {
-            self.opened(task).why_abandoned(task, say);
-            if self.is_out_of_order(task) && !self.course(task).is_forced {
-                say(format!(
-                    "it has repeated a failed step, and kept the results that had followed it; if one is outdated, such as a sum, use `synod queue retry {task} --again STEP`"
-                ));
-            }
-        } else if self.state_of(task) == Some(State::Cancelled) {
-            self.opened(task).why_failed_after_cancel(task, say);
-        }
-        if matches!(self.state_of(task), Some(State::Dead | State::Cancelled)) {
-            self.why_withdrawn(task, say);
-            self.why_revivals(task, say);
-            self.why_unapproved(task, say);
-            if self.undoing_since(task).is_none() {
-                self.why_stopped(task, say);
-            }
-        }
-        self.warnings(task).for_each(|warning| say(format!("warning: {warning}")));
-    }
-
-    /// A program or its framework may have caught the failure of a refund.
-    fn why_failed_after_cancel(&self, task: Serial, say: &mut impl FnMut(String)) {
-        let rows = || self.steps_after(task, 0).map(|(_, row)| row);
-        let Some(cancel) = rows().find(|row| row.kind == StepKind::Cancel) else { return };
-        let later = rows().filter(|row| row.kind == StepKind::Step && row.seen >= cancel.order);
-        for row in later.filter(|row| row.has_failed() && !row.name.starts_with('(')).take(NAMED_MAX) {
-            say(format!(
-                "the step `{}` has failed after the cancel; check whether you must complete it",
-                row.name
-            ));
-        }
-    }
-
-    /// Sentences about what a finished run has left behind in steps that never ended.
-    fn why_abandoned(&self, task: Serial, say: &mut impl FnMut(String)) {
-        let rows = || self.steps_after(task, 0).map(|(_, row)| row);
-        let steps = || rows().filter(|row| row.kind == StepKind::Step);
-        for row in steps().filter(|row| row.is_again() && !row.name.starts_with('(')).take(NAMED_MAX) {
-            say(format!(
-                "the step `{}` failed, and the run then took another way; check whether the step had its effect",
-                row.name
-            ));
-        }
-        let ended: std::collections::BTreeSet<String> = steps().map(StepRow::path).collect();
-        let signals = rows().filter(|row| row.kind == StepKind::Signal && row.state == StepState::Done);
-        let lost: Vec<&StepRow> = signals
-            .filter(|row| row.scopes().any(|path| !path.is_empty() && !ended.contains(path)))
-            .collect();
-        if let Some(first) = lost.first() {
-            say(format!(
-                "signals that a step received before it was withdrawn: {} (`{}` in `{}`)",
-                lost.len(),
-                first.name,
-                first.audience()
-            ));
-        }
-    }
-
-    /// Sentences about the steps, children and costs of a task.
-    pub(in super::super) fn why_run(&self, task: Serial, say: &mut impl FnMut(String)) {
-        if let Some(Owner { parent, .. }) = self.tables.owners.get(task) {
-            say(format!("it is a child of task {parent}, and is cancelled if that ends first"));
-        }
-        let own = self.opened(task);
-        let Some((_, last)) = own.steps_after(task, 0).next_back() else { return };
-        let Run { steps, children, .. } = self.run(task);
-        let count = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
-        say(format!(
-            "it has {count}, the last is `{}`; list them with `synod queue steps {task}`",
-            title(last).as_deref().unwrap_or(&last.name)
-        ));
-        if children > 0 {
-            say(format!("unfinished children: {children}; list them with `synod queue tree {task}`"));
-        }
-        if let Some(used) = self.tables.used.get(task) {
-            let amounts = COUNTERS.into_iter().zip(used.total).filter(|(_, sum)| *sum > 0);
-            let amounts: Vec<String> = amounts.map(|(name, sum)| amount(name, sum)).collect();
-            if !amounts.is_empty() {
-                say(format!("with its children it has used {}", amounts.join(", ")));
-            }
-        }
     }
 }

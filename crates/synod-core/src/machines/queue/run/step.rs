@@ -1,13 +1,13 @@
 //! Records the results and failures of steps, and finds them by name.
 
 use super::super::*;
+use super::frozen::FORGOTTEN;
 use super::rows::{Details, Spot};
 use super::store::hash_in;
 use crate::codec::Late;
 use crate::entry::Payload;
 use crate::machines::{Sums, Usage};
 use crate::refusal;
-use synod_values::steps::FORGOTTEN;
 
 /// The name of the sleep, inside of a step, before its next try.
 const PAUSE: &str = "(retry)";
@@ -16,6 +16,9 @@ impl Queues {
     pub(in super::super) fn step(&mut self, cx: &Context<'_>, step: &Step<'_>, out: &mut Out) -> Verdict {
         let Step { task, name, occurrence, digest, inside, .. } = *step;
         self.held_lease(cx, task, step.fence, "record a step of")?;
+        if step.checked {
+            self.begin_checks(task);
+        }
         let first = self.find_step(task, StepKind::Step, inside, name, occurrence);
         let (done, failed) = (first.filter(|it| !it.1.has_failed()), first.filter(|it| it.1.has_failed()));
         let known = done.and_then(|(_, row)| row.details.as_ref()?.digest.as_deref());
@@ -129,14 +132,10 @@ impl Queues {
             StepRow { at: cx.now().plus(pause_ms), ..StepRow::open(StepKind::Sleep, PAUSE, None, cx.now()) };
         self.add_step(cx, task, pause.placed(Some(&path), Some(0), None), None, out)?;
         let mut reopened = self.discard_inside(task, &path, &step.discard);
-        let how = Reopening {
-            escaped: &step.causes,
-            discarded: &step.discard,
-            is_strict: step.strict,
-            by_operator: false,
-            inside: &path,
-        };
-        reopened.extend(self.reopen(task, how));
+        reopened.extend(match cx.settings.rules().replays_by_rules() {
+            true => self.reopen(task, &path, &step.discard),
+            false => self.reopen_inside_v34(step, &path),
+        });
         Ok(reopened)
     }
 

@@ -90,6 +90,9 @@ impl Queues {
                 .min()
                 .map(|until| until.since(cx.now()));
         } else {
+            if cx.settings.rules().replays_by_rules() && self.first_deadline(task, &waits).is_none() {
+                self.check_waits_can_end(task, &waits)?;
+            }
             reply.state = self.give_up(cx, suspend, &waits, out);
             // The next holder gets a whole grace period.
             if self.is_cancelling(task)

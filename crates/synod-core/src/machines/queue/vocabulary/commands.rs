@@ -73,6 +73,10 @@ verbs! {
             unattended: bool,
             /// Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.
             labels: Vec<&'a str> [0..=8],
+            /// A shielded step of its parent sends this, so a cancel by the parent's label leaves the task.
+            shielded: bool,
+            /// With `step`: you stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that.
+            checked: bool,
         } -> Pushed: Normal Write does [Writes] on [queue] args ["queue", "body"] refuses [Invalid, NotFound, Exhausted, Stale, Conflict]
             model "Use it to hand work to another agent; set `unique` so that a repeated push adds no second task."
             example r#"{"queue":"q","body":{"n":1}}"#,
@@ -163,7 +167,7 @@ verbs! {
             usage: Option<Usage>,
             /// The `order` of each recorded failure that caused this failure.
             causes: Vec<u32> [0..=1000],
-            /// Do not reopen a failure that the program has acted on.
+            /// Retired: it has no effect.
             strict: bool,
             /// A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.
             outage: bool,
@@ -255,19 +259,19 @@ verbs! {
         /// Retry dead or cancelled tasks.
         15 retry Retry(Retry<'a>) {
             tasks: Vec<Serial> [1..=1000],
-            /// Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.
+            /// The name or path of a step, such as `agent#1/tool#2`. It and all later steps are forgotten, with the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.
             from: Option<&'a str> [1..=4000],
-            /// The step's position among the steps with this name, from 1. Default 1.
+            /// Retired: give `from` a path.
             occurrence: Option<u32> [1..=1_000_000_000],
-            /// The path of the enclosing step, such as `agent#1/tool#2`.
+            /// Retired: give `from` a path.
             inside: Option<&'a str> [1..=4000],
-            /// Go on although the task, its parent or a descendant may have compensated.
+            /// Overrule the stop that `why` shows: repeat the final failures that have ended the task, with their idempotency keys, and accept its records.
             force: bool,
-            /// What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.
+            /// Retired: retry the children by their numbers.
             children: Option<Children>,
-            /// Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
+            /// With `force`: the names or paths of the failed steps to repeat, even if the task is done.
             again: Vec<&'a str> [0..=100],
-            /// Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.
+            /// Retired: `force` keeps all results.
             keep: bool,
             /// The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.
             selected_by: Option<&'a str> [0..=1000],
@@ -373,9 +377,9 @@ verbs! {
             causes: Vec<u32> [0..=1000],
             /// With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.
             retry_ms: Option<u64> [0..=31_536_000_000],
-            /// With `failed`: its retries are used up, so only `retry` reopens it.
+            /// With `failed`: the failure is fatal, or its retries are used up, so only `retry` reopens it.
             last: bool,
-            /// Do not reopen a failure that the program has acted on.
+            /// Retired: it has no effect.
             strict: bool,
             /// Also release the exclusive key that the task holds with this fence.
             release: Option<Fence>,
@@ -387,6 +391,8 @@ verbs! {
             in_doubt: bool,
             /// Without `failed`: it has used its idempotency key.
             keyed: bool,
+            /// You stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that.
+            checked: bool,
         } -> Stepped: Reserved Write does [EndsWork] on [queue_of(task)] args ["task", "fence", "name"] refuses [NotFound, Stale, Invalid, Conflict, Exhausted]
             model "Use it after work that a later attempt should not repeat."
             example r#"{"task":871,"fence":880,"name":"plan","result":["a","b"]}"#,

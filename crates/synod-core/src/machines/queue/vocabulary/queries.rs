@@ -1,6 +1,6 @@
 //! Queries of queues and their replies.
 
-use super::{CallsShown, CardsShown, Outputs, Phase, State, StepsShown, TreeShown};
+use super::{CallsShown, Cancellation, CardsShown, Outputs, Phase, State, StepsShown, TreeShown};
 use crate::ids::{Fence, Millis, Serial};
 use crate::machines::{Matter, Usage};
 use crate::record::BodyOf;
@@ -127,6 +127,8 @@ record! {
         labels: Vec<Box<str>>,
         /// The question that `answer` belongs to.
         asked: Option<Box<str>>,
+        /// How far it has come with its cancel, if it has a grace period.
+        cancel: Option<Cancellation>,
     }
     /// A page of tasks, by number.
     pub struct Listed {
@@ -202,6 +204,8 @@ record! {
         because: Vec<Box<str>>,
         /// When the state changes without a command; 0 when it does not.
         next: Millis,
+        /// If a plain retry would not get the task further: the sentences that say why, and what to do.
+        remedy: Option<Box<str>>,
     }
 }
 
@@ -244,7 +248,7 @@ verbs! {
             failed: bool,
             /// Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.
             brief: bool,
-            /// Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.
+            /// Only tasks that a shielded step has led to, and that are not done. With `label`, the task of that step has the label too.
             compensations: bool,
         } -> Listed: Query Read on [own queue] args ["queue"] refuses [NotFound]
             model "Use it to see which work is open and who holds it." example r#"{"queue":"q","state":"ready"}"#,

@@ -28,12 +28,34 @@ choice! {
 }
 
 choice! {
-    /// What a retry does with children that have handled their cancel.
+    /// What a retry has done with cancelled children, up to fold version 34.
     pub enum Children {
-        /// They have undone nothing, and go on with their records and idempotency keys.
+        /// They go on.
         Keep = "keep",
-        /// They have undone their work, and new children repeat it with new idempotency keys.
+        /// New children repeat their work.
         Replace = "replace",
+    }
+}
+
+choice! {
+    /// How far a task with a grace period has come with its cancel.
+    pub enum Cancellation {
+        /// Its program has yet to get the cancel.
+        Requested = "requested",
+        /// Its program has got the cancel, and has yet to complete its compensation.
+        Delivered = "delivered",
+        /// Its program has ended after the cancel.
+        Handled = "handled",
+    }
+}
+
+choice! {
+    /// Which checks of a replay do not apply to a record.
+    pub enum Exemption {
+        /// A call may have another input, because the worker of the record did not send `checked`.
+        Input = "input",
+        /// A forced retry has accepted it: it may stay unused, and a call in its turn may have another input.
+        Forced = "forced",
     }
 }
 
@@ -254,6 +276,8 @@ record! {
         place: Option<u32>,
         /// With `all`: it has used its idempotency key.
         keyed: bool,
+        /// With `all`: the checks that do not apply to it.
+        exempt: Option<Exemption>,
     }
     /// A page of steps, in the order in which they were recorded.
     #[derive(Default)]

@@ -77,6 +77,8 @@ record! {
         unattended: bool,
         /// Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.
         labels: Vec<&'a str> [0..=8],
+        /// A shielded step of its parent sends this, so a cancel by the parent's label leaves the task.
+        shielded: bool,
     }
     /// A task was added, or one with the same unique key exists.
     pub struct Pushed {
@@ -221,7 +223,7 @@ record! {
         tasks: Vec<Serial>,
         /// Tasks that had ended already.
         ended: Vec<Serial>,
-        /// Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100.
+        /// Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and retried children of shielded steps; at most 100.
         left: Vec<Serial>,
         /// Cancelled tasks that continue during their grace period, to compensate.
         compensating: Vec<Serial>,
@@ -234,7 +236,7 @@ record! {
         kept: Vec<Serial>,
         /// Tasks left unchanged because of `selected_by`.
         skipped: Vec<Serial>,
-        /// Descendants that stay cancelled, because they had been retried without their parents; retry them again.
+        /// Children that do not go on with their parents, at most 100; see their `why`.
         left: Vec<Serial>,
     }
     /// Whether a queue is paused.

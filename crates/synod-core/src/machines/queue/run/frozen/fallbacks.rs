@@ -5,10 +5,9 @@
 //! That step may also be a mere alert, and the other failures may be permanent ones that the program tolerates.
 //! So the replaced ones follow in the end, as in release 0.3.
 
-use super::super::*;
 use super::reopen::Failure;
+use super::*;
 use std::collections::{BTreeMap, BTreeSet};
-use synod_values::steps::{item, series};
 
 /// How often the other failures are tried before the replaced ones follow. The first repeat costs no attempt.
 const TRIES: (u32, u32) = (2, 5);

@@ -3,9 +3,8 @@
 //! The parent keeps that result until it is retried with `again`. Its spawn then continues the child,
 //! whose replay hands up the new result and repeats no step. A new child would repeat all the work.
 
-use super::super::*;
 use super::outdated::address;
-use super::rows::Details;
+use super::*;
 use crate::rules::Rules;
 
 const KEEPS_FIRST: &str = "it keeps the first result of its child";
@@ -19,7 +18,7 @@ fn warning(parent: Serial, row: &StepRow) -> String {
 
 impl Queues {
     /// Before a done child runs again.
-    pub(in super::super) fn warn_parent(&mut self, task: Serial, rules: Rules) {
+    pub(super) fn warn_parent(&mut self, task: Serial, rules: Rules) {
         let Some(&Owner { parent, step, .. }) =
             self.tables.owners.get(task).filter(|_| rules.asks_before_retries())
         else {

@@ -1,4 +1,4 @@
-//! Finds the tasks that may undo the work of a saga, which a cancel by label has to leave alone.
+//! Finds the tasks that may undo the work of a saga.
 //!
 //! A push does not say whether it is a compensation, so all count that may be one:
 //!
@@ -9,8 +9,7 @@
 //!     └──── spawns ──▶ child                       while it lasts: only the saga knows what is shielded
 //! ```
 
-use super::super::*;
-use std::cell::RefCell;
+use super::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -28,61 +27,11 @@ pub(super) struct Marks {
     trouble: Option<Millis>,
     /// Its last wait, unless a record explains its end.
     last_wait: Option<Millis>,
-    /// The cancel or failure that has ended it.
-    cause: Option<Millis>,
 }
 
 impl Marks {
     fn calm(&self) -> Calm {
         self.start..self.trouble.into_iter().chain(self.last_wait).min().unwrap_or(Millis(u64::MAX))
-    }
-
-    /// Whether this time lies before the compensation that has ended the saga.
-    pub fn precedes_end(&self, time: Millis) -> bool {
-        self.cause.or(self.last_wait).map_or(time < self.calm().end, |end| time < end)
-    }
-}
-
-/// One search, which reads the steps of each saga once.
-pub(in super::super) struct Refunds<'q> {
-    queues: &'q Queues,
-    /// Only sagas with this label count.
-    label: Option<&'q str>,
-    calms: RefCell<BTreeMap<Serial, Calm>>,
-}
-
-impl<'q> Refunds<'q> {
-    pub fn new(queues: &'q Queues, label: Option<&'q str>) -> Self {
-        Refunds { queues, label, calms: RefCell::default() }
-    }
-
-    pub fn has(&self, view: &View<'_>, task: Serial) -> bool {
-        let queues = self.queues;
-        let decides = |owner: Serial| {
-            queues.is_unfinished(owner) && queues.has_grace(owner) && self.is_saga(view, owner)
-        };
-        let follows = |(task, parent): (Serial, Serial)| {
-            let row = queues.tables.tasks.get(task).filter(|_| self.is_saga(view, parent));
-            row.is_some_and(|row| self.has_compensated_at(view, parent, row.pushed))
-        };
-        let links = queues.with_ancestors(task).zip(queues.with_ancestors(task).skip(1));
-        queues.is_unfinished(task)
-            && !queues.is_cancelling(task)
-            && (queues.owners_of(task).any(decides) || links.take(GENERATIONS_MAX).any(follows))
-    }
-
-    fn is_saga(&self, view: &View<'_>, task: Serial) -> bool {
-        view.scan.looks(1);
-        self.queues.is_saga(task)
-            && self.label.is_none_or(|label| self.queues.labelled(label, task..=task).next().is_some())
-    }
-
-    fn has_compensated_at(&self, view: &View<'_>, saga: Serial, time: Millis) -> bool {
-        let read = || {
-            view.scan.looks(self.queues.run(saga).steps.into());
-            self.queues.marks(saga).calm()
-        };
-        !self.calms.borrow_mut().entry(saga).or_insert_with(read).contains(&time)
     }
 }
 
@@ -92,7 +41,7 @@ impl Queues {
     }
 
     /// Those of these tasks that a saga has pushed after a cancel, a failure or a timeout.
-    pub(in super::super) fn after_trouble(&self, tasks: &[Serial]) -> BTreeSet<Serial> {
+    pub(in crate::machines::queue) fn after_trouble(&self, tasks: &[Serial]) -> BTreeSet<Serial> {
         let mut troubles = BTreeMap::new();
         let mut follows = |task: Serial| {
             let saga = self.tables.origins.get(task).filter(|_| !self.tables.owners.has(task))?.parent;
@@ -127,12 +76,6 @@ impl Queues {
         let ends = self.tables.past_attempts.under(saga).map(|(_, row)| row.at);
         let restart =
             ends.filter(|at| self.run(saga).restarts > 0 && trouble.is_none_or(|it| *at < it)).max();
-        let (escaped, handled) = (self.course(saga).escaped, self.undoing_since(saga));
-        let is_cause = |row: &&StepRow| match row.kind {
-            StepKind::Cancel => opened.follows_cancel(saga),
-            _ => row.is_trouble() && row.order.is_some_and(|it| escaped.contains(&it) || handled == Some(it)),
-        };
-        let cause = rows().filter(is_cause).map(|row| row.at).min();
-        Marks { start: restart.map_or(Millis(0), |at| at.plus(1)), trouble, last_wait, cause }
+        Marks { start: restart.map_or(Millis(0), |at| at.plus(1)), trouble, last_wait }
     }
 }

@@ -3,13 +3,12 @@
 //! One that has undone its work must be replaced, and any other would pay twice then.
 //! The node sees only that calls have followed the cancel, so the operator says which it is with `children`.
 
-use super::super::*;
+use super::super::retry::still_cancelling;
 use super::outdated::examples;
 use super::reopen::Reopening;
-use super::undone::still_cancelling;
+use super::*;
 use crate::refusal::conflict;
 use std::collections::BTreeSet;
-use synod_values::steps::REOPENED;
 
 /// How many descendants one retry looks at.
 const LOOKS_MAX: usize = 100_000;
@@ -20,7 +19,7 @@ const WITHDRAWAL: &str = "(cancelled) ";
 
 impl Queues {
     /// Continues or replaces the descendants that have handled a cancel, as far as this retry takes them up again.
-    pub(in super::super) fn settle_children(
+    pub(super) fn settle_children(
         &mut self,
         cx: &Context<'_>,
         task: Serial,
@@ -73,7 +72,7 @@ impl Queues {
         }
         for child in open {
             if !force {
-                self.check_doubts(child, 0)?;
+                self.check_doubts_v34(child, 0)?;
             }
             self.note_replaced(child);
         }
@@ -125,18 +124,8 @@ impl Queues {
         ))
     }
 
-    /// Notes that a new child takes the place of a task.
-    pub(super) fn note_replaced(&mut self, task: Serial) {
-        if self.tables.tasks.has(task) {
-            if !self.tables.courses.has(task) {
-                self.tables.courses.put(task, Course::default());
-            }
-            self.with_course(task, |course| course.is_replaced = true);
-        }
-    }
-
     /// Whether a new child has taken the place of this task, or of one that has led to it.
-    pub(super) fn is_replaced(&self, task: Serial) -> bool {
+    pub(super) fn is_replaced_v34(&self, task: Serial) -> bool {
         let is_replaced = |task| self.tables.courses.get(task).is_some_and(|course| course.is_replaced);
         self.line_up_from(task).take(DEPTH_MAX).any(is_replaced)
     }
@@ -167,7 +156,7 @@ impl Queues {
     }
 
     /// Lets a task that has handled its cancel go on with all its results and idempotency keys.
-    pub(in super::super) fn withdraw_cancel(&mut self, task: Serial) {
+    pub(super) fn withdraw_cancel(&mut self, task: Serial) {
         let Some(cancel) =
             self.cancel_step(task).filter(|_| !self.is_cancelling(task) && self.follows_cancel(task))
         else {

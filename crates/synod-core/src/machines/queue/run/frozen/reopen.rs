@@ -14,12 +14,10 @@
 //! If such a failure is followed in a saga, that takes `force`. A saga is known by the retries of the step, or by a grace period.
 //! For a strict task, `force` reopens only the failures that have ended it: a fallback may have replaced the others.
 
-use super::super::*;
+use super::super::failures::unhandled;
+use super::*;
 use std::collections::{BTreeMap, BTreeSet};
-use synod_values::steps::{REOPENED, series};
 
-/// How many of the calls that followed a failure a warning names.
-const NAMED_MAX: usize = 3;
 /// How many causes a failed attempt can name. With that many, the other items of their batches count too.
 const CAUSES_MAX: usize = 1_000;
 
@@ -36,7 +34,7 @@ pub(super) struct Failure {
 
 /// Which failures may be reopened.
 #[derive(Clone, Copy, Default)]
-pub(in super::super) struct Reopening<'r> {
+pub(super) struct Reopening<'r> {
     /// The numbers of the outcomes that the program has not handled.
     pub escaped: &'r [u32],
     /// Those that the program has not acted on, whatever has followed them.
@@ -55,19 +53,13 @@ impl<'r> Reopening<'r> {
 
 /// What follows from a failed attempt.
 #[derive(PartialEq, Eq)]
-pub(in super::super) enum Sequel {
+pub(super) enum Sequel {
     /// The usual rules for attempts apply.
     Usual,
     /// Another attempt would get the same failure.
     Fatal,
     /// The task runs again at once, and the attempt does not count.
     Free,
-}
-
-/// The failures that have ended an attempt, and that its program has not acted on, whatever has followed them.
-pub(in super::super) fn unhandled(fail: &Fail<'_>) -> Vec<u32> {
-    let is_meant = |order: &u32| fail.causes.contains(order);
-    fail.discard.iter().copied().filter(is_meant).collect()
 }
 
 /// These outcomes, and the inner failures that have caused them.
@@ -93,7 +85,7 @@ impl Failure {
 }
 
 impl Queues {
-    pub(super) fn failures(&self, task: Serial, inside: &str, is_strict: bool) -> Vec<Failure> {
+    pub(super) fn failures_v34(&self, task: Serial, inside: &str, is_strict: bool) -> Vec<Failure> {
         let failed = self.steps_after(task, 0).filter(|(_, row)| row.has_failed() && !row.is_again());
         let failed: Vec<_> = failed.filter(|(_, row)| row.is_inside(inside)).collect();
         if failed.is_empty() {
@@ -152,22 +144,15 @@ impl Queues {
         failed.filter(|(_, row)| is_met(row)).map(failure).collect()
     }
 
-    /// For the path of each step that has ended, the newest outcome before its beginning.
-    fn beginnings(&self, task: Serial) -> BTreeMap<String, u32> {
-        let ended =
-            self.steps_after(task, 0).filter(|(_, row)| row.kind == StepKind::Step && !row.is_again());
-        ended.filter_map(|(_, row)| Some((row.path(), row.seen?))).collect()
-    }
-
     /// Reopens failures by the first two rules, and returns the numbers of their outcomes.
-    pub(in super::super) fn reopen(&mut self, task: Serial, how: Reopening<'_>) -> Vec<u32> {
+    pub(super) fn reopen_v34(&mut self, task: Serial, how: Reopening<'_>) -> Vec<u32> {
         let failures = self.reopenable(task, how);
-        self.reopen_all(task, &failures);
+        self.reopen_all_v34(task, &failures);
         failures.iter().filter_map(|failure| failure.order).collect()
     }
 
     pub(super) fn reopenable(&self, task: Serial, how: Reopening<'_>) -> Vec<Failure> {
-        let mut failures = self.failures(task, how.inside, how.is_strict);
+        let mut failures = self.failures_v34(task, how.inside, how.is_strict);
         failures.retain(|failure| how.by_operator || !failure.needs_operator);
         for failure in &mut failures {
             failure.is_followed &= !failure.order.is_some_and(|order| how.discarded.contains(&order));
@@ -180,10 +165,10 @@ impl Queues {
     }
 
     /// Lets the retry that follows go past the failures of a saga.
-    pub(in super::super) fn reopen_by_force(&mut self, task: Serial) {
+    pub(super) fn reopen_by_force(&mut self, task: Serial) {
         self.unseal(task);
         if let Course { has_given_up: true, is_strict: true, escaped, .. } = self.course(task) {
-            let mut failures = self.failures(task, "", true);
+            let mut failures = self.failures_v34(task, "", true);
             let is_cut = escaped.len() >= CAUSES_MAX;
             let rest = if is_cut { self.rest_of_batches(task, &failures, &escaped) } else { Vec::new() };
             let escaped = with_causes(&failures, escaped.into_iter().chain(rest));
@@ -192,14 +177,14 @@ impl Queues {
             self.with_course(task, |course| course.warnings.retain(|it| !it.contains("` stays, because")));
             // They get no advice to become strict.
             failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
-            self.reopen_all(task, &failures);
+            self.reopen_all_v34(task, &failures);
         }
         self.with_course(task, |course| course.has_given_up = false);
         if let Course { is_stuck: true, is_strict: false, .. } = self.course(task) {
-            let mut failures = self.failures(task, "", false);
+            let mut failures = self.failures_v34(task, "", false);
             self.spare_withdrawn(task, &mut failures);
             self.spare_replaced(task, &mut failures, None);
-            self.reopen_all(task, &failures);
+            self.reopen_all_v34(task, &failures);
         }
     }
 
@@ -215,7 +200,7 @@ impl Queues {
 
     /// Reopens the failures of the steps with these numbers and their causes, although the program has handled them.
     pub(super) fn reopen_handled(&mut self, task: Serial, numbers: &BTreeSet<u32>) {
-        let mut failures = self.failures(task, "", true);
+        let mut failures = self.failures_v34(task, "", true);
         let named = failures.iter().filter(|it| numbers.contains(&it.number)).filter_map(|it| it.order);
         let mut meant = with_causes(&failures, named);
         // A step that has failed of one of them would hide it from the replay.
@@ -226,7 +211,7 @@ impl Queues {
         }
         failures.retain(|failure| failure.is_in(&meant));
         failures.iter_mut().for_each(|failure| failure.is_of_saga = true);
-        self.reopen_all(task, &failures);
+        self.reopen_all_v34(task, &failures);
     }
 
     /// Whether a failure that calls had followed was reopened, so that its step is recorded after them.
@@ -242,7 +227,7 @@ impl Queues {
     ));
     }
 
-    fn reopen_all(&mut self, task: Serial, failures: &[Failure]) {
+    fn reopen_all_v34(&mut self, task: Serial, failures: &[Failure]) {
         if let Some(failure) = failures.iter().find(|failure| failure.is_followed) {
             let (name, followers) = self.followers(task, failure.number);
             let advice = if failure.is_of_saga {
@@ -261,22 +246,6 @@ impl Queues {
         }
     }
 
-    /// The name of a step, and the first calls that have followed its outcome.
-    pub(super) fn followers(&self, task: Serial, number: u32) -> (String, String) {
-        let Some(failed) = self.tables.steps.get(&(task, number)) else { return Default::default() };
-        let follows = |(number, row): &(u32, &StepRow)| {
-            Some(row.seen.unwrap_or(*number)) >= failed.order && row.is_inside(failed.audience())
-        };
-        let names =
-            self.steps_after(task, number).filter(follows).map(|(_, row)| format!("`{:.60}`", row.name));
-        (failed.name.to_string(), names.take(NAMED_MAX).collect::<Vec<_>>().join(", "))
-    }
-
-    /// Whether a task has died of a failure that it has acted on, so that a retry would not go past it.
-    pub(crate) fn has_given_up(&self, task: Serial) -> bool {
-        self.state_of(task) == Some(State::Dead) && self.course(task).has_given_up
-    }
-
     /// The program has compensated for a failure. That also settles a cancel that came after the failure.
     fn note_given_up(&mut self, task: Serial, failure: &Failure) {
         let is_settled = self.cancel_step(task).is_none_or(|cancel| failure.order < Some(cancel));
@@ -287,10 +256,10 @@ impl Queues {
     }
 
     /// Notes a failed attempt, and applies the rules that decide whether there is another one.
-    pub(in super::super) fn sequel(&mut self, fail: &Fail<'_>) -> Sequel {
+    pub(super) fn sequel_v34(&mut self, fail: &Fail<'_>) -> Sequel {
         let task = fail.task;
         let Some(before) = self.tables.courses.get(task).cloned() else { return Sequel::Usual };
-        let mut failures = self.failures(task, "", fail.strict);
+        let mut failures = self.failures_v34(task, "", fail.strict);
         let unhandled = unhandled(fail);
         for failure in &mut failures {
             failure.is_followed &= !failure.order.is_some_and(|order| unhandled.contains(&order));
@@ -334,7 +303,7 @@ impl Queues {
         if !(is_next || is_own && before.is_stuck) || fail.strict || failures.is_empty() {
             return Sequel::Usual;
         }
-        self.reopen_all(task, &failures);
+        self.reopen_all_v34(task, &failures);
         self.with_course(task, |course| (course.is_stuck, course.has_spared) = (false, spares));
         Sequel::Free
     }

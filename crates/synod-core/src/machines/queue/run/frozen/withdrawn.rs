@@ -4,9 +4,8 @@
 //! A child that has died of only such children counts as one of them.
 //! A cancel that comes after that retry wins, although the parent continues its children only when a worker replays it.
 
-use super::super::*;
 use super::reopen::{Failure, with_causes};
-use super::stops::Canceller;
+use super::*;
 use crate::rules::Rules;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +30,7 @@ impl Queues {
     /// Before a cancel that names this task. A parent that cancels its own children wants them back in a retry.
     ///
     /// So does an operator whose filter has stopped the parent too, or who names one of these whole `families`.
-    pub(in super::super) fn note_named(
+    pub(super) fn note_named_v34(
         &mut self,
         cx: &Context<'_>,
         task: Serial,
@@ -65,7 +64,7 @@ impl Queues {
     }
 
     /// The parents that a cancel names together with all their open children. Release 0.3 stops a queue in that way.
-    pub(in super::super) fn families(&self, tasks: &[Serial]) -> BTreeSet<Serial> {
+    pub(super) fn families(&self, tasks: &[Serial]) -> BTreeSet<Serial> {
         if tasks.len() == 1 {
             return BTreeSet::new();
         }
@@ -77,18 +76,12 @@ impl Queues {
         named.iter().copied().filter(is_whole).collect()
     }
 
-    /// Whether the caller holds the parent of this task.
-    pub(super) fn is_own_child(&self, cx: &Context<'_>, task: Serial) -> bool {
-        let lease = self.spawn_of(task).and_then(|(parent, _)| self.tables.leases.get(parent));
-        lease.is_some_and(|lease| lease.agent == cx.caller.agent)
-    }
-
     /// At a retry. A child stays withdrawn if that only continues its compensation.
     pub(super) fn rejoin_withdrawn(&mut self, task: Serial, rules: Rules) {
         let Some((parent, step)) = self.spawn_of(task) else { return };
         self.unseal(parent);
         let Some(row) = self.tables.steps.get(&(parent, step)) else {
-            self.rejoin_parent(task, rules);
+            self.rejoin_parent_v34(task, rules);
             return;
         };
         let stays = self.is_cancelling(task) && row.details.as_ref().is_some_and(|it| it.is_withdrawn);
@@ -96,36 +89,25 @@ impl Queues {
             let depth = self.tables.owners.get(parent).map_or(0, |owner| owner.depth) + 1;
             self.take_back(task, Owner { parent, step, depth });
         }
-        self.rejoin_parent(task, rules);
+        self.rejoin_parent_v34(task, rules);
         self.set_withdrawn(parent, step, stays);
     }
 
     /// Before a purge or a person's no cancels this task.
-    pub(in super::super) fn note_unwanted(&mut self, cx: &Context<'_>, task: Serial, out: &mut Out) {
+    pub(in crate::machines::queue) fn note_unwanted_v34(
+        &mut self,
+        cx: &Context<'_>,
+        task: Serial,
+        out: &mut Out,
+    ) {
         let rules = cx.settings.rules();
         if !rules.remembers_all_cancels() {
             return;
         }
         self.note_canceller(task, Canceller::Other, rules);
         self.note_agent(cx, task);
-        self.cancel_revived_unasked(task, cx.now(), cx.settings, out);
+        self.cancel_revived_unasked_v34(task, cx.now(), cx.settings, out);
         self.note_withdrawn(task);
-    }
-
-    fn note_withdrawn(&mut self, task: Serial) {
-        let Some((parent, step)) = self.spawn_of(task) else { return };
-        self.unseal(parent);
-        if self.tables.steps.get(&(parent, step)).is_some_and(|row| row.child() == Some(task)) {
-            self.set_withdrawn(parent, step, true);
-        }
-    }
-
-    pub(super) fn has_failed(&self, task: Serial) -> bool {
-        matches!(self.state_of(task), Some(State::Dead | State::Cancelled))
-    }
-
-    pub(super) fn is_parent(&self, task: Serial) -> bool {
-        self.tables.spawned.first_under(task).is_some()
     }
 
     /// Whether a retry has reopened the step of this ended task, or of an ended task above it.
@@ -153,15 +135,6 @@ impl Queues {
         self.set_withdrawn(owner.parent, owner.step, true);
         self.leave_parent(child, state, now, out);
         true
-    }
-
-    pub(super) fn set_withdrawn(&mut self, parent: Serial, step: u32, is_withdrawn: bool) {
-        let own = self.tables.steps.get(&(parent, step)).and_then(|row| row.details.as_ref());
-        if own.is_some_and(|it| it.is_withdrawn != is_withdrawn)
-            && let Some(row) = self.tables.steps.edit(&(parent, step))
-        {
-            row.details.get_or_insert_default().is_withdrawn = is_withdrawn;
-        }
     }
 
     /// The withdrawals behind these failures of a task, whose steps are in `opened`.
@@ -236,7 +209,7 @@ impl Queues {
     /// The numbers of the failures that a plain retry of an ended task would reopen.
     fn continued_steps(&self, task: Serial, opened: &Queues) -> (Vec<u32>, Withdrawals) {
         let course = self.course(task);
-        let mut failures = opened.failures(task, "", course.is_strict);
+        let mut failures = opened.failures_v34(task, "", course.is_strict);
         let escaped = with_causes(&failures, course.escaped.iter().copied());
         let withdrawn = self.withdrawals(task, opened, &failures);
         withdrawn.spare(&mut failures);
@@ -256,18 +229,5 @@ impl Queues {
             found.extend(children);
         }
         found
-    }
-
-    /// The sentence for an ended task whose retry would not spare them.
-    pub(super) fn why_withdrawn(&self, task: Serial, say: &mut impl FnMut(String)) {
-        let opened = self.opened(task);
-        let failures = opened.failures(task, "", self.course(task).is_strict);
-        let Withdrawals { tasks, are_spared } = self.withdrawals(task, &opened, &failures);
-        if let Some(first) = tasks.values().next().filter(|_| !are_spared) {
-            say(format!(
-                "a retry can continue its children that were cancelled by themselves (tasks: {}, the first is {first}); if their work must not happen, retry only its other children",
-                tasks.len()
-            ));
-        }
     }
 }

@@ -3,12 +3,10 @@
 //! A step that has followed a failure may be a sum, which must run again, or another effect, which must not.
 //! The node cannot tell them apart, so the operator names the first kind with `again`.
 
-use super::super::*;
-use super::rows::Details;
 use super::undone::NEW_KEYS;
+use super::*;
 use crate::refusal::{conflict, not_found};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_values::steps::{FORGOTTEN, KEPT, OUTDATED, REOPENED, series};
 
 /// How many steps a refusal names.
 const NAMED_MAX: usize = 5;
@@ -53,12 +51,12 @@ fn is_result(row: &StepRow) -> bool {
 
 impl Queues {
     /// The numbers of the steps that are reopened.
-    pub(in super::super) fn reopened(&self, task: Serial) -> BTreeSet<u32> {
+    pub(super) fn reopened(&self, task: Serial) -> BTreeSet<u32> {
         self.opened(task).steps_after(task, 0).filter(|(_, row)| row.is_again()).map(|it| it.0).collect()
     }
 
     /// Repeats the steps that `again` names. This retry has reopened those that are not among `before`.
-    pub(in super::super) fn settle_steps(
+    pub(super) fn settle_steps(
         &mut self,
         cx: &Context<'_>,
         task: Serial,
@@ -181,7 +179,7 @@ impl Queues {
     }
 
     /// Refuses to continue a failed child with a body that a repeated step has outdated.
-    pub(super) fn check_same_input(
+    pub(in super::super) fn check_same_input(
         &self,
         task: Serial,
         number: u32,
