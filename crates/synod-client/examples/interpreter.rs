@@ -1,4 +1,4 @@
-//! Runs the programs of `sdk/judge/programs.py`, and reports to its oracle.
+//! Runs the ops of `programs.py` and `stories.py` in `sdk/judge`, and reports what it sees.
 
 use serde_json::{Value, json};
 use std::future::poll_fn;
@@ -8,7 +8,9 @@ use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
 use synod_client::verbs::queue::Push;
-use synod_client::{Claim, Failure, Options, Run, RunOptions, Space, StepOptions, Synod};
+use synod_client::{
+    Claim, EachOptions, Failure, Options, Run, RunOptions, RunningStep, Space, StepOptions, Synod,
+};
 
 type Part<'r> = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send + 'r>>;
 
@@ -47,6 +49,87 @@ async fn all(mut parts: Vec<Part<'_>>) -> Result<(), Failure> {
         if parts.is_empty() { Poll::Ready(Ok(())) } else { Poll::Pending }
     })
     .await
+}
+
+/// One try of a `pay` or an `undo`, which ends as its script says.
+async fn scripted(run: &Run, op: &Value, step: RunningStep) -> Result<Value, Failure> {
+    let (at, error) = (op["at"].as_str().unwrap_or_default(), op["error"].as_str().unwrap_or_default());
+    let key = if op["reads_key"] == true { step.key().await? } else { "none".into() };
+    let path = format!("{}.{at}", std::env::var("REPORT")?);
+    let mut tries = std::fs::File::options().append(true).create(true).open(path)?;
+    let how = op["tries"][tries.metadata()?.len() as usize].as_str().unwrap_or("ok");
+    tries.write_all(b".")?;
+    say(run, "effect", at, &format!("{how} {key}"));
+    if how == "ok" {
+        Ok(op["result"].clone())
+    } else {
+        Err(Failure { reason: error.into(), is_fatal: how == "no" })
+    }
+}
+
+/// Runs an op of a story.
+async fn tell(run: &Run, queue: &str, op: &Value, site: &str) -> Result<(), Failure> {
+    let (name, at) = (op["name"].as_str().unwrap_or_default(), op["at"].as_str().unwrap_or_default());
+    let listed = op["parts"].as_array().map_or(&[][..], Vec::as_slice);
+    let one = |n: usize| part(run, queue, &listed[n], format!("{site}.{n}"));
+    let from = |first: usize| in_order((first..listed.len()).map(one).collect());
+    match op["op"].as_str().unwrap_or_default() {
+        "pay" => {
+            let mut options = StepOptions::default();
+            options =
+                op["retries"].as_u64().map_or(options, |n| options.retries(n, Duration::from_millis(2)));
+            options = if op["shielded"] == true { options.shielded() } else { options };
+            let result = run.step_with(name, options, |step| scripted(run, op, step)).await;
+            let result =
+                result.inspect_err(|it| _ = it.is_cancel().then(|| say(run, "cancelled", at, "")))?;
+            say(run, "paid", at, &result.to_string());
+            Ok(())
+        }
+        "cancel" => {
+            let tasks = json!({"tasks": [root(run)]});
+            run.step(name, |_| async { Ok(run.space().call("queue", "cancel", &tasks).await.map(drop)?) })
+                .await
+        }
+        "body" => from(0).await.map(|()| say(run, "end", at, "")),
+        "catch" => match one(0).await {
+            Err(failure) => one(1).await.and(if op["raises"] == true { Err(failure) } else { Ok(()) }),
+            done => done,
+        },
+        "again" => {
+            for _ in 0..2 {
+                match one(0).await {
+                    Err(failure) if !failure.is_fatal => from(1).await?,
+                    outcome => return outcome,
+                }
+            }
+            one(0).await
+        }
+        "each" => {
+            let options =
+                EachOptions::default().concurrency(op["concurrency"].as_u64().unwrap_or(1) as usize);
+            run.each_with(name, options, 0..listed.len(), |n, _| one(n)).await.map(drop)
+        }
+        "saga" => {
+            let ended = run.saga(|saga| async move {
+                for (n, op) in listed.iter().enumerate() {
+                    if op["op"] == "undo" {
+                        say(run, "owes", op["at"].as_str().unwrap_or_default(), "");
+                        let undo = move |step| async move { scripted(run, op, step).await.map(drop) };
+                        saga.undo(op["name"].as_str().unwrap_or_default(), undo);
+                    }
+                    one(n).await?;
+                }
+                Ok(())
+            });
+            ended.await.map(|()| say(run, "end", at, ""))
+        }
+        _ => from(0).await,
+    }
+}
+
+/// The first task of the story.
+fn root(run: &Run) -> u64 {
+    run.task().grant["body"]["root"].as_u64().unwrap_or(run.task().task)
 }
 
 fn part<'r>(run: &'r Run, queue: &'r str, op: &'r Value, site: String) -> Part<'r> {
@@ -94,18 +177,15 @@ async fn interpret(run: &Run, queue: &str, op: &Value, site: &str) -> Result<(),
             answer.unwrap_or_default().as_str().unwrap_or(site).into()
         }
         ("child", _) => {
-            let body = Some(json!({"op": "seq", "parts": op["parts"], "dies": op["dies"], "site": site}));
-            let push = Push {
-                queue: queue.into(),
-                body,
-                attempts_max: Some(1_000),
-                backoff_ms: Some(0),
-                ..Push::default()
-            };
+            let body = Some(
+                json!({"op": "seq", "parts": op["parts"], "dies": op["dies"], "site": site, "root": root(run)}),
+            );
+            let push = Push { queue: queue.into(), body, backoff_ms: Some(0), ..Push::default() };
             run.gather(&[run.spawn_with(queue, push).await?]).await?.remove(0)
         }
         ("crash", _) if run.task().attempt == 1 => return Err(Failure::new("a bug")),
-        _ => return in_order(parts).await,
+        ("seq" | "loop", _) => return in_order(parts).await,
+        _ => return tell(run, queue, op, site).await,
     };
     say(run, "got", site, &got);
     Ok(())
@@ -133,10 +213,8 @@ async fn work(space: Space, queue: &str, options: RunOptions) -> synod_client::R
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (space, mut slots) =
         (Synod::connect(Options::from_env())?.space("default"), tokio::task::JoinSet::new());
-    for (queue, options) in
-        [("strict", RunOptions::default().strict()), ("plain", RunOptions::default())].repeat(16)
-    {
-        slots.spawn(work(space.clone(), queue, options));
+    for _ in 0..32 {
+        slots.spawn(work(space.clone(), "work", RunOptions::default().cancel_grace(Duration::from_secs(60))));
     }
     Ok(slots.join_next().await.ok_or("no slot")???)
 }

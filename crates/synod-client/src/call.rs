@@ -1,8 +1,10 @@
 //! Builds one call: commands are sent as JSON with POST, queries as parameters with GET, long queries with POST as well.
 
+use crate::RunningStep;
 use crate::error::{Error, Fault};
 use crate::percent::{append_query, encode};
 use crate::space::Space;
+use crate::step_keys::{KEY_REUSED, STEP, repeated_command, shielded};
 use crate::wire::{Boxed, Outgoing};
 use bytes::Bytes;
 use hyper::Method;
@@ -37,6 +39,8 @@ pub struct Call<'s> {
     /// Guards, the parent and the trace; sent only with commands.
     headers: Vec<(&'static str, String)>,
     pause: Option<Duration>,
+    /// The name of the command and the step that sends it, if that has the holder of its task do so.
+    in_step: Option<(String, RunningStep)>,
 }
 
 impl Space {
@@ -52,7 +56,12 @@ impl Space {
         let around = || RUN_SPACE.try_with(|run| run.parent.filter(|_| run.is_same_sender(self))).ok()?;
         let parent = PUSHING.contains(&(machine, verb)).then(|| self.parent.or_else(around)).flatten();
         let headers = parent.map(|task| ("synod-parent", task.to_string())).into_iter().collect();
-        Call { space: self, path, query, is_leasing, body, key, at: None, headers, pause: None }
+        let step = STEP
+            .try_with(RunningStep::clone)
+            .ok()
+            .filter(|it| !query && it.run().space().is_same_sender(self));
+        let in_step = step.map(|step| (format!("{machine}.{verb}"), step));
+        Call { space: self, path, query, is_leasing, body, key, at: None, headers, pause: None, in_step }
     }
 }
 
@@ -110,7 +119,26 @@ impl<'s> Call<'s> {
     }
 
     fn boxed(self) -> Boxed<'s, Result<String, Error>> {
-        Box::pin(self.exchange())
+        Box::pin(self.with_key_of_step())
+    }
+
+    async fn with_key_of_step(mut self) -> Result<String, Error> {
+        if let Some((name, _)) = self.in_step.as_ref().filter(|(_, step)| step.is_shielded) {
+            self.body = shielded(name, &self.body).map_or(self.body, |body| body.get().to_owned());
+        }
+        let in_step = self.in_step.take().filter(|_| self.key.is_none() && self.space.table.is_none());
+        let own = in_step.and_then(|(name, step)| Some((repeated_command(&name, &self.body)?, step)));
+        let Some((command, step)) = own else { return self.exchange().await };
+        let number = step.numbers.take(command);
+        self.key = Some(format!("{} {command} {number}", step.read_key().await?));
+        let reply = self.exchange().await;
+        if let Err(Error::Refused(no)) = &reply {
+            if no.reason().as_deref() == Some("key_reused") {
+                return step.stop(format!("`{command}` is refused: {KEY_REUSED}")).await;
+            }
+            step.numbers.give_back(command, number);
+        }
+        reply
     }
 
     async fn exchange(self) -> Result<String, Error> {

@@ -56,8 +56,6 @@ mod blob;
 mod call;
 pub mod certificate;
 mod doc;
-#[doc(hidden)]
-pub mod doubts;
 mod election;
 mod error;
 mod events;
@@ -110,9 +108,15 @@ pub use mail::{Letter, Message, Nacked, Requested, Sent};
 pub use options::{Claim, Receive, Take};
 pub use pipeline::{Job, Kept};
 pub use queue::{Extended, Failed, Lease, Push, Pushed, Task};
-pub use run::{Failure, Ran, Reservation, Run, RunOptions, RunningStep, StepOptions, dollars};
+#[doc(hidden)]
+pub use run::doubts;
+pub use run::{
+    EachOptions, Failure, Ran, Reservation, Run, RunOptions, RunningStep, Saga, StepOptions, dollars,
+};
 pub use schedule::{Schedule, When};
 pub use space::{Agent, First, Join, Space, Synod};
+#[doc(hidden)]
+pub use step_keys::{KEY_REUSED, repeated_command};
 pub use subscription::Subscription;
 pub use synod_values::json::{exact, text_of};
 pub use synod_values::steps;

@@ -7,24 +7,26 @@
 //!
 //! A wait cannot be caught: the function is dropped at that point, and called again by the next holder.
 
+mod batch;
+pub mod doubts;
 mod drive;
 mod keys;
-mod loops;
 mod machine;
 mod reserve;
-mod shifts;
+mod saga;
 mod step;
 mod waits;
 
 use crate::error::Error;
 use crate::space::Space;
 use crate::verbs::queue::{self, EmitChunk, StepsStep};
+pub use batch::EachOptions;
 pub use drive::{Ran, RunOptions};
-use machine::{Call, Replay};
+use machine::{Call, Key, Replay};
 pub use reserve::{Reservation, dollars};
+pub use saga::Saga;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::collections::HashSet;
 use std::future::{pending, poll_fn};
 use std::sync::{Arc, Mutex, PoisonError};
 pub use step::{RunningStep, StepOptions};
@@ -34,6 +36,10 @@ use tokio::sync::{Notify, RwLock};
 const CANCELLED: &str = "the task was cancelled";
 /// Ends the reason of a failure that counts as an outage.
 const OTHER_CODE: &str = "; it waits for a worker with other code";
+/// The most causes of a failure.
+const CAUSES_MAX: usize = 1_000;
+/// A function that has ignored the cancel this often would never end.
+const REFUSALS_MAX: usize = 100_000;
 /// Begins the reason of a rejection.
 const REJECTED: &str = "rejected for its caller: ";
 
@@ -62,7 +68,7 @@ impl Failure {
         Failure::fatal(format!("{REJECTED}{reason}"))
     }
 
-    /// Whether the task was cancelled. Later calls can compensate until its [grace period](RunOptions::cancel_grace) has passed.
+    /// Whether the task was cancelled. Shielded steps can compensate until its [grace period](RunOptions::cancel_grace) has passed.
     pub fn is_cancel(&self) -> bool {
         self.reason == CANCELLED
     }
@@ -98,18 +104,40 @@ struct State {
     has_reserved: bool,
     /// The newest outcome of earlier runs, if it has a grace period and has not begun to compensate.
     resumed_at: Option<u64>,
-    /// The same, if a holder has lost its lease since.
-    interrupted_at: Option<u64>,
+    /// The grace period that the node has.
+    grace_ms: Option<u64>,
     /// A warning that the node does not have yet.
     warning: Option<String>,
-    /// The reasons and numbers of the recorded failures that the function has got.
-    thrown: Vec<(String, u64)>,
-    /// The numbers of those that are in doubt.
-    doubtful: HashSet<u64>,
+    /// The reasons of the failures that the function has got, with the numbers of their records.
+    thrown: Vec<(String, Vec<u64>)>,
+    /// The calls that it has made after it got its cancel, and that no shield covers.
+    unshielded: Vec<Key>,
     /// Pieces of output outside of steps that an earlier attempt has emitted.
     skipped: u64,
     /// Usage of steps that were not recorded.
     unreported: [u64; 4],
+}
+
+impl State {
+    /// The numbers of the failures in a scope.
+    fn failures_inside(&self, inside: &Option<String>) -> Vec<u64> {
+        let own = self.replay.records.values().filter(|it| it.inside == *inside && it.state == "failed");
+        own.filter_map(|it| it.order).take(CAUSES_MAX).collect()
+    }
+
+    /// Whether a call inside of this step has broken rule 8.
+    fn has_unshielded(&self, step: &Key) -> bool {
+        let is_inside = |path: &str| format!("{path}/").starts_with(&(step.path() + "/"));
+        self.unshielded.iter().any(|key| key.inside.as_deref().is_some_and(is_inside))
+    }
+
+    /// Why the task is dead, if a call has done so.
+    fn breach(&self) -> Option<Failure> {
+        let Key { kind, name, .. } = self.unshielded.first()?;
+        Some(Failure::fatal(format!(
+            "the {kind} `{name:.60}` is called after the cancel, and is not shielded (rule 8); let the cancel pass, and compensate with `saga` or `shielded`; then a retry of the task goes on"
+        )))
+    }
 }
 
 #[derive(Debug, Default)]
@@ -184,8 +212,11 @@ impl Run {
         call: &Call,
         work: impl Future<Output = Result<(), Failure>>,
     ) -> Result<StepsStep, Failure> {
-        if let Some(reason) = self.with(|state| state.replay.shift(call)) {
-            return self.abort(reason).await;
+        if let Some(before) = self.with(|state| state.replay.missed_before(call)) {
+            return self.abort(format!(
+                "`{:.60}` would take a record that was made after `{before:.60}`, which this replay has not come to (rule 6); if it is the right one, retry with `--force` again; otherwise do the rest in a new task, and use `each` for a batch",
+                call.key.name
+            )).await;
         }
         let _opened = Opened(self, call.place);
         self.change(|state| state.replay.open(call.clone()));
@@ -197,6 +228,16 @@ impl Run {
             self.check_keys(call).await;
             work.await?;
             record = turn(true).await;
+        }
+        let is_late = record.as_ref().is_some_and(|it| it.kind == "cancel" && it.order <= Some(call.seen));
+        if is_late && call.key.is_of_program() {
+            let breach = self.with(|state| {
+                state.unshielded.push(call.key.clone());
+                state.breach().filter(|_| state.unshielded.len() >= REFUSALS_MAX)
+            });
+            if let Some(breach) = breach {
+                return self.end_with(breach).await;
+            }
         }
         record.filter(|record| record.kind != "cancel").ok_or_else(|| Failure::fatal(CANCELLED))
     }
@@ -235,34 +276,40 @@ impl Run {
         pending().await
     }
 
-    /// Reports, once, that the run does not follow its records.
-    fn depart(&self, what: &str) {
-        let text = format!(
-            "{what:.200}; code between calls must be deterministic, and changed code needs `version`"
+    /// Stops a run that does not follow its records.
+    fn depart(&self, what: &str, record: &machine::Key) {
+        let rule = "code between calls must be deterministic, and changed code needs `version`";
+        let remedies = synod_values::steps::remedies_for_departure(
+            self.task.task,
+            record.inside.as_deref(),
+            &record.name,
+            record.occurrence,
         );
-        self.change(|state| match std::mem::take(&mut state.replay.is_checked) {
-            true if self.options.is_strict && !state.replay.versions.is_empty() => {
-                state.ending = Some(Ending::Failure(Failure::new(text + OTHER_CODE)));
-            }
-            true if self.options.is_strict => state.ending = Some(Ending::Failure(Failure::fatal(text))),
-            true => state.warning = Some(text),
-            false => {}
+        self.change(|state| {
+            state.ending.get_or_insert(Ending::Failure(match state.replay.versions.is_empty() {
+                true => Failure::fatal(format!("{what:.200} (rule 6); {rule}; {remedies}")),
+                false => Failure::new(format!("{what:.200}; {rule}{OTHER_CODE}")),
+            }));
         });
     }
 
     /// Notes that the function gets a recorded failure.
     fn thrown(&self, failure: Failure, record: &StepsStep) -> Failure {
-        self.with(|state| state.thrown.extend(record.order.map(|order| (failure.reason.clone(), order))));
+        self.passing_on(failure, record.order.into_iter().collect())
+    }
+
+    /// Notes that a failure stands for the records with these numbers.
+    fn passing_on(&self, failure: Failure, causes: Vec<u64>) -> Failure {
+        self.with(|state| state.thrown.push((failure.reason.clone(), causes)));
         failure
     }
 
-    /// The newest recorded failure whose reason this one repeats.
+    /// The records of the newest failure whose reason this one repeats.
     fn causes(&self, failure: &Failure) -> Vec<u64> {
         let is_quoted =
             |reason: &str| failure.reason == reason || !reason.is_empty() && failure.reason.ends_with(reason);
-        self.with(|state| {
-            state.thrown.iter().rfind(|it| is_quoted(&it.0)).map(|it| it.1).into_iter().collect()
-        })
+        self.with(|state| state.thrown.iter().rfind(|it| is_quoted(&it.0)).map(|it| it.1.clone()))
+            .unwrap_or_default()
     }
 
     /// Ends the run if a result is erased. The function would take an error for the outcome, and repeat or undo the effect.

@@ -41,19 +41,18 @@ pub enum Ran {
 /// Options of [`Queues::run_with`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RunOptions {
-    pub(super) is_strict: bool,
-    cancel_grace: Option<Duration>,
+    pub(super) cancel_grace: Option<Duration>,
 }
 
 impl RunOptions {
-    /// Fails a task where a replay could go wrong, instead of leaving a warning for `synod why`. New programs should set it.
+    /// Has no effect; the checks of a replay are always on.
     pub fn strict(self) -> Self {
-        RunOptions { is_strict: true, ..self }
+        self
     }
 
-    /// After a cancel, open calls [fail](Failure::is_cancel), and the function has this long to compensate.
+    /// After a cancel, open calls [fail](Failure::is_cancel), and shielded steps have this long to undo.
     pub fn cancel_grace(self, grace: Duration) -> Self {
-        RunOptions { cancel_grace: Some(grace), ..self }
+        RunOptions { cancel_grace: Some(grace) }
     }
 }
 
@@ -105,7 +104,10 @@ impl Queues<'_> {
         let lease = self.keep(task.clone());
         let space = lease.space.traced(crate::Trace::of_task(&task.grant)).with_parent(task.task);
         let run = Run { space, task: Arc::new(task), options, shared: Arc::default() };
-        run.load().await?;
+        match run.load().await {
+            Err(error) if error.is("stale") => return Ok(Ran::Lost(error.to_string())),
+            loaded => loaded?,
+        }
         let ended = tokio::select! {
             // All branches of the function reach their calls before the driver looks.
             biased;
@@ -155,6 +157,13 @@ impl Queues<'_> {
     }
 }
 
+impl crate::Space {
+    /// What an operator can do about a task that a plain retry would not get further.
+    pub async fn remedy(&self, task: u64) -> Option<String> {
+        self.send(&queue::Why { task }).await.ok()?.remedy
+    }
+}
+
 impl Run {
     async fn finish(&self, result: serde_json::Value) -> Result<Ran, Error> {
         let (task, fence) = (self.task.task, self.task.fence);
@@ -162,7 +171,7 @@ impl Run {
         Ok(if self.space.send(&finish).await?.state == "ready" { Ran::Suspended } else { Ran::Done })
     }
 
-    async fn fail(&self, failure: Failure) -> Result<Ran, Error> {
+    async fn fail(&self, mut failure: Failure) -> Result<Ran, Error> {
         let rejection = failure.reason.strip_prefix(super::REJECTED).filter(|_| failure.is_fatal);
         let reason = rejection.unwrap_or(&failure.reason);
         let reason = (0..=REASON_MAX).rev().find_map(|end| reason.get(..end)).unwrap_or_default();
@@ -174,27 +183,27 @@ impl Run {
             reject: rejection.is_some(),
             outage: failure.reason.ends_with(super::OTHER_CODE),
             causes: self.causes(&failure),
-            strict: self.options.is_strict || self.with(|state| state.ending.is_some()),
             ..Default::default()
         };
-        self.space.send(&fail).await?;
+        if self.space.send(&fail).await?.state == "dead" && !fail.causes.is_empty() {
+            failure.reason.extend(self.space.remedy(fail.task).await.map(|remedy| format!("; {remedy}")));
+        }
         Ok(Ran::Failed(failure))
     }
 
     /// What to report of the end of the function.
     fn ended(&self, result: Result<impl Serialize, Failure>) -> Result<serde_json::Value, Failure> {
-        if let Some(name) =
-            self.with(|it| Some(it.replay.unclaimed(&None)?.1.name.clone())).filter(|_| result.is_ok())
-        {
-            self.depart(&format!("the function has returned without the recorded `{name}`"));
+        if result.as_ref().err().is_none_or(Failure::is_cancel) {
+            self.with(|state| state.ending = state.ending.take().or(state.breach().map(Ending::Failure)));
         }
         if result.is_ok() {
-            self.note_lost_answer();
-            if let Some((name, repeated)) = self.with(|it| it.replay.displaced()) {
-                let text =
-                    synod_values::steps::outdated(self.task.task, &name, &repeated, "is not called any more");
-                self.with(|state| _ = state.ending.get_or_insert(Ending::Failure(Failure::fatal(text))));
+            if let Some(record) = self.with(|state| Some(state.replay.expected(&None)?.1.clone())) {
+                self.depart(
+                    &format!("the function has returned without the recorded `{:.60}`", record.name),
+                    &record,
+                );
             }
+            self.note_lost_answers();
         }
         match (self.with(|state| state.ending.clone()), result) {
             // The node ends such a task as cancelled.
@@ -225,26 +234,30 @@ impl Run {
             if grant["steps"].is_null() { Default::default() } else { self.read(None, None).await? };
         self.with(|state| {
             state.skipped = grant["emitted"].as_u64().unwrap_or(0);
-            state.replay.is_out_of_turn =
-                about.warnings.iter().any(|it| it.contains(synod_values::steps::REOPENED));
-            state.replay.is_kept = about.warnings.iter().any(|it| it == synod_values::steps::KEPT);
-            state.replay.is_checked = match self.options.is_strict {
-                true => !state.replay.is_out_of_turn,
-                false => about.warnings.iter().all(|it| it.contains(synod_values::steps::LOST_ANSWER)),
-            };
+            state.grace_ms = about.cancel_grace_ms;
             state.replay.begin(records);
-            let may_undo = self.options.cancel_grace.is_some() && state.replay.cancel.is_none();
+            let may_undo = (self.options.cancel_grace.is_some() || state.grace_ms.is_some())
+                && state.replay.cancel.is_none();
             state.resumed_at = may_undo.then_some(state.replay.highest);
-            state.interrupted_at = grant["interrupted"].is_u64().then_some(state.replay.highest);
             grant["cancelling"].is_u64().then(|| state.replay.enter(Phase::Cancelling));
         });
-        let cancel_grace_ms = self.options.cancel_grace.map(|grace| grace.as_millis() as u64);
-        // After a cancel, the node then keeps the key until the function has ended.
-        let has_key = grant["exclusive"].is_string();
-        if has_key || cancel_grace_ms.is_some() && cancel_grace_ms != about.cancel_grace_ms {
-            self.space.tell(&queue::Annotate { cancel_grace_ms, renews: true, ..self.annotation() }).await?;
+        if grant["exclusive"].is_string() {
+            // After a cancel, the node then keeps the key until the function has ended.
+            self.space.tell(&queue::Annotate { renews: true, ..self.annotation() }).await?;
         }
-        Ok(())
+        match self.options.cancel_grace {
+            Some(grace) => self.ask_for_grace(grace).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Lets a cancel reach the function.
+    pub(super) async fn ask_for_grace(&self, grace: Duration) -> Result<(), Error> {
+        let cancel_grace_ms = Some(grace.as_millis() as u64);
+        if self.with(|state| std::mem::replace(&mut state.grace_ms, cancel_grace_ms)) == cancel_grace_ms {
+            return Ok(());
+        }
+        self.space.tell(&queue::Annotate { cancel_grace_ms, renews: true, ..self.annotation() }).await
     }
 
     /// Returns records, and the last page.
@@ -300,7 +313,7 @@ impl Run {
             match self.with(|state| (state.replay.advance(), state.replay.has_new_waits)) {
                 (Next::Poll, _) => {}
                 (Next::Release, _) => {
-                    if self.options.cancel_grace.is_some() {
+                    if self.with(|state| state.grace_ms.is_some()) {
                         let rest = queue::Annotate { rests: true, ..self.annotation() };
                         self.space.tell(&rest).await.map_err(Failure::of_node)?;
                     }
@@ -308,10 +321,13 @@ impl Run {
                 }
                 (Next::Skipped(name, record), _) => {
                     if timeout(LATE, self.shared.changed.notified()).await.is_err() {
-                        self.depart(&format!(
-                            "the function has called `{name:.60}` without the recorded `{}`",
-                            record.name
-                        ));
+                        self.depart(
+                            &format!(
+                                "the function has called `{name:.60}` without the recorded `{:.60}`",
+                                record.name
+                            ),
+                            &record,
+                        );
                     }
                 }
                 (next @ Next::Suspend, _) | (next @ Next::Watch, true) => {

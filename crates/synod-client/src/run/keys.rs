@@ -70,7 +70,7 @@ impl Run {
                     && !records.contains_key(&call.key)
                     && records.values().any(|record| hold.is_followed_by(record));
                 if is_lapsed {
-                    state.replay.lapses(&inside).insert(fence, hold.lapse(self.task.task));
+                    state.replay.scope(&inside).lapses.insert(fence, hold.lapse(self.task.task));
                 }
                 is_held || is_lapsed
             });
@@ -82,7 +82,7 @@ impl Run {
 
     /// Releases the exclusive key with this fence. Do so only after the steps under it have succeeded, or will not be tried again.
     pub async fn release(&self, fence: u64) -> Result<(), Failure> {
-        self.with(|state| state.replay.lapses(&INSIDE.try_with(String::clone).ok()).remove(&fence));
+        self.with(|state| state.replay.scope(&INSIDE.try_with(String::clone).ok()).lapses.remove(&fence));
         let mut options = StepOptions::default().shielded();
         options.release = Some(fence);
         self.step_with(&steps::release(fence), options, |_| ready(Ok(()))).await
@@ -90,7 +90,7 @@ impl Run {
 
     /// Ends the run if a step or a spawn would begin without its key.
     pub(super) async fn check_keys(&self, Call { key, .. }: &Call) {
-        let lapse = || self.with(|state| state.replay.lapses(&key.inside).values().next().cloned());
+        let lapse = || self.with(|state| state.replay.scope(&key.inside).lapses.values().next().cloned());
         if !key.name.starts_with('(')
             && let Some(reason) = StepsStep::await_release(&key.name, lapse).await
         {

@@ -5,8 +5,7 @@
 //!     └── recorded before ──┘                      the ready call with the lowest number goes first
 //! ```
 
-use super::loops::{Miss, Misses, Repeat, Site};
-use super::shifts::{Shift, Shifts};
+use super::doubts::{Doubt, is_marked};
 use crate::verbs::queue::{StepsStep, SuspendWait};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::task::{Poll, Waker};
@@ -14,8 +13,6 @@ use std::task::{Poll, Waker};
 /// The most children in one `suspend`. The others are sent when these have ended.
 const CHILDREN_MAX: usize = 10_000;
 
-/// How many steps after a failure a cancel does not stop: they may compensate for it.
-const SHIELDED_MAX: u32 = 10;
 /// The sleep that the node begins inside of a step before its next try.
 pub const PAUSE: &str = "(retry)";
 
@@ -44,6 +41,11 @@ impl Key {
         synod_values::steps::scope(self.inside.as_deref()).map(str::to_owned)
     }
 
+    /// Whether the program has made the call, and not the SDK for its own purposes.
+    pub fn is_of_program(&self) -> bool {
+        !self.name.starts_with('(') || matches!(&*self.name, "(now)" | "(random)")
+    }
+
     /// A record with this identity.
     pub fn record(&self) -> StepsStep {
         let Key { inside, kind, name, occurrence } = self.clone();
@@ -64,14 +66,8 @@ pub struct Call {
     pub input: Option<u64>,
     /// Whether a cancel waits for its end.
     pub is_shielded: bool,
-    /// Whether the program itself has shielded it, or a step around it.
-    pub must_end: bool,
-    /// Where the program has called a step or a spawn.
-    pub site: Option<Site>,
-    /// The step that it may repeat.
-    pub miss: Option<Miss>,
-    /// What it, or a step around it, repeats if it reads its key.
-    pub repeat: Option<Repeat>,
+    /// That of an earlier step with its name, unless it has a record itself.
+    pub(super) doubt: Option<Doubt>,
 }
 
 /// What may happen in a run. It only moves down this list, except from `Cancelling` to `Running`.
@@ -115,24 +111,28 @@ struct Open {
 
 /// The function of the task, or one try of a step.
 #[derive(Debug, Default)]
-struct Scope {
+pub struct Scope {
     seen: u64,
     counts: HashMap<(String, String), u64>,
     asked: HashSet<Key>,
     /// How many of its calls have not ended.
     open: usize,
-    /// Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again.
-    shield: u32,
-    /// The same for the shield that its step has from a failure. It never begins again.
-    inherited: u32,
     /// As for its step.
-    must_end: bool,
-    lapses: BTreeMap<u64, String>,
-    misses: Misses,
-    shifts: Shifts,
-    /// As for its step.
-    repeat: Option<Repeat>,
-    has_failed_undo: bool,
+    is_shielded: bool,
+    /// The name of its step, if an earlier one with that name has lost a race.
+    repeats: Option<String>,
+    /// In a forced run, the calls whose outcomes it has got.
+    got: HashSet<Key>,
+    /// The holds whose recorded release it has yet to reach: their fences, and what to say of a step that begins.
+    pub lapses: BTreeMap<u64, String>,
+    /// By the names of their steps.
+    pub(super) doubts: BTreeMap<String, Doubt>,
+    /// Whether it, or a step inside of it, has read its key.
+    pub is_keyed: bool,
+    /// Whether a step in it has followed the cancel, and has failed.
+    pub has_failed_undo: bool,
+    /// Those that it has spawned.
+    pub children: Vec<u64>,
 }
 
 /// The records and the calls of one run.
@@ -150,12 +150,10 @@ pub struct Replay {
     pub restarts: HashMap<Key, u64>,
     /// The versions that the task follows, by the names of their steps.
     pub versions: HashMap<String, u64>,
-    /// Whether a departure from the records is still reported.
-    pub is_checked: bool,
-    /// Whether the node has reopened a failure that calls had followed.
-    pub is_out_of_turn: bool,
-    /// Whether an operator has accepted the results that a repeat has outdated.
-    pub is_kept: bool,
+    /// The number of the newest record that a forced retry has accepted.
+    forced: u64,
+    /// In a forced run, for each call the one whose outcome its scope had got last when it was first made.
+    before: HashMap<Key, Key>,
     /// For each scope, the records of earlier runs that no call has asked for, by number.
     unclaimed: HashMap<Option<String>, BTreeMap<u64, Key>>,
     /// The paths of the steps in which earlier runs have recorded calls.
@@ -167,13 +165,22 @@ pub struct Replay {
     /// The places of the calls without an outcome.
     pending: BTreeSet<u64>,
     places: u64,
-    /// The beginnings of the paths of the steps that must not read their keys, with the reasons.
-    shifted: Vec<(String, String)>,
 }
 
 impl Replay {
     /// Takes the records of earlier runs.
     pub fn begin(&mut self, records: Vec<StepsStep>) {
+        let forced = || records.iter().filter(|it| it.exempt.as_deref() == Some("forced"));
+        // A wait or a child may have ended since the retry.
+        self.forced =
+            forced().filter_map(|it| it.order.filter(|_| it.kind == "step").or(it.number)).max().unwrap_or(0);
+        let numbered: HashMap<_, _> = forced().flat_map(|it| [(it.number, it), (it.order, it)]).collect();
+        let before = |record: &StepsStep| {
+            let before = numbered.get(&Some(record.place.or(record.number?.checked_sub(1))?))?;
+            let (own, before) = (Key::of(record), Key::of(before));
+            (before != own && before.inside == own.inside && before.kind != "cancel").then_some((own, before))
+        };
+        self.before = forced().filter_map(before).collect();
         for record in records {
             let around =
                 std::iter::successors(record.inside.as_deref(), |path| Some(path.rsplit_once('/')?.0));
@@ -235,55 +242,38 @@ impl Replay {
             unclaimed.remove(&number);
         }
         self.places += 1;
-        let goes_on = wait.is_none() || key.kind == "hold";
-        let less = |left: u32| if goes_on { left.saturating_sub(1) } else { 0 };
-        scope.shield = less(scope.shield);
-        if key.name != PAUSE {
-            scope.inherited = less(scope.inherited);
-        }
-        let is_shielded = scope.must_end || scope.shield > 0 || scope.inherited > 0;
-        let (must_end, repeat) = (scope.must_end, scope.repeat.clone());
+        let doubt =
+            scope.doubts.get(name).filter(|_| kind == "step" && !self.records.contains_key(&key)).cloned();
         Call {
             place: self.places,
             key,
             seen: scope.seen,
             wait,
             input: None,
-            is_shielded,
-            must_end,
-            site: None,
-            miss: None,
-            repeat,
+            is_shielded: scope.is_shielded,
+            doubt,
         }
     }
 
     /// Lets the calls inside of a step count from the beginning.
-    pub fn begin_try(&mut self, call: &Call) {
-        let inherited = if call.is_shielded { SHIELDED_MAX + 1 } else { 0 };
-        self.scopes.insert(
-            Some(call.key.path()),
-            Scope {
-                seen: call.seen,
-                inherited,
-                must_end: call.must_end,
-                repeat: call.repeat.clone(),
-                ..Scope::default()
-            },
-        );
+    pub fn begin_try(&mut self, Call { key, seen, is_shielded, doubt, .. }: &Call) {
+        let repeats = doubt.as_ref().map(|_| key.name.clone());
+        let scope = Scope { seen: *seen, is_shielded: *is_shielded, repeats, ..Scope::default() };
+        self.scopes.insert(Some(key.path()), scope);
     }
 
-    /// The holds whose recorded release a scope has yet to reach: their fences, and what to say of a step that begins.
-    pub fn lapses(&mut self, inside: &Option<String>) -> &mut BTreeMap<u64, String> {
-        &mut self.scopes.entry(inside.clone()).or_default().lapses
+    pub fn scope(&mut self, inside: &Option<String>) -> &mut Scope {
+        self.scopes.entry(inside.clone()).or_default()
     }
 
-    pub fn misses(&mut self, inside: &Option<String>) -> &mut Misses {
-        &mut self.scopes.entry(inside.clone()).or_default().misses
-    }
-
-    /// Whether a step in a scope has followed the cancel, and has failed.
-    pub fn has_failed_undo(&mut self, inside: &Option<String>) -> &mut bool {
-        &mut self.scopes.entry(inside.clone()).or_default().has_failed_undo
+    /// Takes a step that reads its key. Returns its name, or that of a step around it, if that repeats the loser of a race.
+    pub fn note_key(&mut self, key: &Key) -> Option<String> {
+        let own = key.path();
+        std::iter::successors(Some(&*own), |path| Some(path.rsplit_once('/')?.0)).find_map(|path| {
+            let scope = self.scope(&Some(path.to_owned()));
+            scope.is_keyed = true;
+            scope.repeats.clone()
+        })
     }
 
     /// Lets the calls inside of a step get the outcomes again that its pause has passed.
@@ -291,14 +281,9 @@ impl Replay {
         self.scopes.entry(Some(call.key.path())).or_default().seen = call.seen;
     }
 
-    /// The oldest record of a scope that no call has asked for.
-    pub fn unclaimed(&self, inside: &Option<String>) -> Option<(&u64, &Key)> {
-        self.unclaimed.get(inside)?.first_key_value()
-    }
-
-    /// Whether an earlier run has recorded this call, or one inside of it.
-    pub fn has_begun(&self, key: &Key) -> bool {
-        self.records.contains_key(key) || self.entered.contains(&key.path())
+    /// The oldest record of a scope that this run still has to ask for.
+    pub fn expected(&self, inside: &Option<String>) -> Option<(&u64, &Key)> {
+        self.unclaimed.get(inside)?.range(self.forced + 1..).next()
     }
 
     /// Whether an earlier run has gone on from where this scope is, if only to a step that is tried again.
@@ -306,35 +291,21 @@ impl Replay {
         let count =
             |key: &Key| self.scopes.get(inside)?.counts.get(&(key.kind.clone(), key.name.clone())).copied();
         let is_ahead = |key: &Key| key.inside == *inside && count(key) < Some(key.occurrence);
-        self.unclaimed(inside).is_some()
+        self.unclaimed.get(inside).is_some_and(|it| !it.is_empty())
             || self.records.iter().any(|(key, it)| it.state == "failed" && is_ahead(key))
     }
 
-    /// Whether no call of a scope is open.
-    pub fn is_idle(&self, inside: &Option<String>) -> bool {
-        self.scopes.get(inside).is_none_or(|scope| scope.open == 0)
+    /// Whether the result of an undo is older than a step that a forced retry has run since.
+    pub fn is_outdated(&self, Call { key, seen, .. }: &Call) -> bool {
+        let record = self.records.get(key).filter(|it| it.state == "done");
+        record.and_then(|it| it.order).is_some_and(|order| order <= self.forced && order < *seen)
     }
 
-    /// A recorded effect that a function which has returned has left out because of a repeat, and that repeat.
-    pub fn displaced(&mut self) -> Option<(String, String)> {
-        self.scopes.get_mut(&None).filter(|_| !self.is_kept)?.shifts.displaced(&self.records)
-    }
-
-    /// Notes a call that is about to open. Returns the reason if the records of a loop are shifted.
-    pub fn shift(&mut self, call: &Call) -> Option<String> {
-        let scope = self.scopes.entry(call.key.scope()).or_default();
-        scope.shifts.is_out_of_turn = self.is_out_of_turn;
-        match scope.shifts.check(&self.records, call, scope.open == 0)? {
-            Shift::Now(reason) => return Some(reason),
-            Shift::AtKey(reason) => self.shifted.push((call.key.path() + "/", reason)),
-        }
-        None
-    }
-
-    /// The same for a step that reads its key.
-    pub fn shift_at_key(&self, key: &Key) -> Option<String> {
-        let path = key.path() + "/";
-        self.shifted.iter().find(|(around, _)| path.starts_with(around)).map(|it| it.1.clone())
+    /// Behind a new outcome in a forced run: the call that had preceded the record of this one, if that may belong to another.
+    pub fn missed_before(&self, Call { key, input, seen, .. }: &Call) -> Option<String> {
+        let before = self.before.get(key).filter(|_| key.is_of_program() && *seen > self.forced)?;
+        let has_own_input = input.is_some() && self.records.get(key)?.input == *input;
+        (!has_own_input && !self.scopes.get(&key.scope())?.got.contains(before)).then(|| before.name.clone())
     }
 
     pub fn open(&mut self, call: Call) {
@@ -365,9 +336,7 @@ impl Replay {
     }
 
     /// Takes the record of a step or a spawn that this run has carried out.
-    pub fn recorded(&mut self, place: u64, mut record: StepsStep) {
-        let first = self.records.get(&Key::of(&record)).and_then(|earlier| earlier.place);
-        record.place = first.or(self.open.get(&place).map(|open| open.call.seen));
+    pub fn recorded(&mut self, place: u64, record: StepsStep) {
         self.add(record);
         self.review(place);
     }
@@ -386,8 +355,10 @@ impl Replay {
         // A step that has begun gets the cancel through the calls inside of it.
         let has_begun =
             || own.is_some() || matches!(stage, Stage::Running) || self.entered.contains(&call.key.path());
+        // What is recorded goes on, and a gather has no effect of its own.
+        let goes_on = || self.records.contains_key(&call.key) || call.key.kind == "gather";
         let cancel = self.cancel.clone().filter(|(order, _)| {
-            call.seen < *order && !call.is_shielded && (call.wait.is_some() || !has_begun())
+            (call.seen < *order || !goes_on()) && !call.is_shielded && (call.wait.is_some() || !has_begun())
         });
         if let Some((order, key)) = own.into_iter().chain(cancel).min_by_key(|(order, _)| *order) {
             self.pending.remove(&place);
@@ -422,8 +393,7 @@ impl Replay {
     }
 
     fn skipped(&self, Call { key, place, .. }: &Call) -> Option<Next> {
-        let (number, oldest) =
-            self.unclaimed(&key.inside).filter(|_| self.is_checked && !key.name.starts_with('('))?;
+        let (number, oldest) = self.expected(&key.inside).filter(|_| !key.name.starts_with('('))?;
         let is_later =
             self.records.get(key).map_or(self.pending.contains(place), |own| own.number > Some(*number));
         is_later.then(|| Next::Skipped(key.name.clone(), oldest.clone()))
@@ -453,19 +423,8 @@ impl Replay {
             }
             let scope = self.scopes.entry(open.call.key.scope()).or_default();
             scope.seen = scope.seen.max(order);
-            let has_failed = self.records.get(key).is_some_and(|it| it.state == "failed");
-            scope.shifts.note_outcome(&open.call.key, order, has_failed);
-            scope.misses.has_keyed_step |= self.records.get(key).is_some_and(|it| it.keyed);
-            if scope.misses.has_keyed_step || self.records.get(key).is_some_and(|it| it.state != "done") {
-                let names = scope.counts.keys().map(|(_, name)| synod_values::steps::series(name));
-                scope.misses.first_series.get_or_insert_with(|| names.collect());
-            }
-            if scope.shield == 0
-                && open.call.key.kind != "child"
-                && self.records.get(key).is_some_and(|it| it.state != "done")
-            {
-                scope.shield = SHIELDED_MAX + 1;
-            }
+            scope.is_keyed |= self.records.get(key).is_some_and(|it| it.keyed || is_marked(it));
+            scope.got.extend((self.forced > 0).then(|| key.clone()));
             self.set(place, Stage::Delivered(key.clone()));
             self.ready.pop_first();
             return Next::Poll;

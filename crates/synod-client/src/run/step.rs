@@ -1,31 +1,25 @@
 //! Carries out a step, with its tries, and turns its record into a result or a failure.
 
-use super::loops::{Missed, Repeat, Unfinished};
+use super::doubts::{Doubt, IN_DOUBT, Unfinished, is_marked};
 use super::machine::{Call, Key, PAUSE, Phase};
-use super::{Failure, INSIDE, Run, State};
-use crate::doubts;
+use super::{CANCELLED, Failure, INSIDE, Run, State};
 use crate::error::{Error, missing};
 use crate::space::Space;
-use crate::step_keys::StepKey;
+use crate::step_keys::{Numbers, STEP, StepKey};
 use crate::verbs::queue::{self, EmitChunk, FinishUsage, StepsStep, SuspendWait};
 use crate::verbs::{Verb, space};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::hash::{BuildHasher, RandomState};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The longest pause between two tries, as a multiple of the first.
 const PAUSE_MAX: u32 = 100;
 
-/// Marks the failure of a step that has read its key, and may have lost only its answer.
-const IN_DOUBT: &str = "in_doubt";
 /// Marks the failure of a step inside of which a call has followed the cancel, and has failed.
 const UNDOES: &str = "undoes";
-/// Marks the failure of a step inside of which a compensation has ended well.
-const UNDONE: &str = "undone";
 
 /// The default of `body_max_bytes`, and the largest result.
 const BODY_MAX: usize = 1 << 20;
@@ -54,6 +48,10 @@ impl StepOptions {
         StepOptions { is_shielded: true, ..self }
     }
 
+    pub(super) fn only_shield(self) -> Self {
+        StepOptions { is_shielded: self.is_shielded, ..StepOptions::default() }
+    }
+
     /// Drops a try after this time, which is a failure.
     pub fn timeout(self, timeout: Duration) -> Self {
         StepOptions { timeout: Some(timeout), ..self }
@@ -65,11 +63,13 @@ impl StepOptions {
 pub struct RunningStep {
     pub(super) key: Key,
     pub(super) seen: u64,
+    pub(crate) is_shielded: bool,
+    /// Whether it has a timeout, or a step around it.
+    pub(super) has_timeout: bool,
     used: Arc<Used>,
     settled: Arc<Mutex<[u64; 4]>>,
-    has_read_key: Arc<AtomicBool>,
     known_key: Arc<OnceLock<Arc<StepKey>>>,
-    repeat: Option<Repeat>,
+    pub(crate) numbers: Arc<Numbers>,
 }
 
 /// What a step has used. The task reports what no record takes.
@@ -106,7 +106,6 @@ impl Run {
     /// Calls a function, and records its result or failure. Later runs of the task get that without a call.
     ///
     /// The function may make calls of the run itself. A failure that ends the attempt is tried again in the next.
-    #[track_caller]
     pub fn step<T, F, Fut>(
         &self,
         name: &str,
@@ -123,7 +122,6 @@ impl Run {
     }
 
     /// The same with retries or a timeout.
-    #[track_caller]
     pub fn step_with<T, F, Fut>(
         &self,
         name: &str,
@@ -135,10 +133,7 @@ impl Run {
         F: FnMut(RunningStep) -> Fut,
         Fut: Future<Output = Result<T, Failure>>,
     {
-        let (mut call, site) = (self.call("step", name, None), std::panic::Location::caller());
-        call.site = Some(site);
-        call.miss = self.with(|state| state.replay.misses(&call.key.inside).take(&call, site));
-        self.clone().carry_out(call, options, function)
+        self.clone().carry_out(self.call("step", name, None), options, function)
     }
 
     pub(super) async fn carry_out<T, F, Fut>(
@@ -152,34 +147,31 @@ impl Run {
         F: FnMut(RunningStep) -> Fut,
         Fut: Future<Output = Result<T, Failure>>,
     {
-        call.must_end |= options.is_shielded;
-        call.is_shielded |= call.must_end;
-        self.check_item(&mut call);
-        call.repeat = Box::pin(self.check_loop(&call)).await.or(call.repeat);
+        call.is_shielded |= options.is_shielded;
+        Box::pin(self.check_doubt(&call)).await;
         let work = async {
-            let first = self.with(|state| state.replay.records.get(&call.key)?.tries).unwrap_or(0);
-            let has_read_key = Arc::<AtomicBool>::default();
-            let mut undoes = self.with(|it| {
-                it.replay.records.get(&call.key).is_some_and(|it| it.result.value[UNDOES] == true)
-            });
+            let last = self.with(|state| state.replay.records.get(&call.key).cloned()).unwrap_or_default();
+            let (first, inside) = (last.tries.unwrap_or(0), Some(call.key.path()));
+            let (mut is_keyed, mut undoes) = (is_marked(&last), last.result.value[UNDOES] == true);
             for tries in first.. {
                 self.with(|state| state.replay.begin_try(&call));
                 let used = Arc::new(Used(self.clone(), Mutex::default()));
                 let settled = Arc::<Mutex<[u64; 4]>>::default();
-                // The function may drop its step before it sends the key.
-                let known_key = Arc::<OnceLock<_>>::default();
                 let (step, began) = (
                     RunningStep {
                         key: call.key.clone(),
                         seen: call.seen,
+                        is_shielded: call.is_shielded,
+                        has_timeout: options.timeout.is_some()
+                            || STEP.try_with(|it| it.has_timeout) == Ok(true),
                         used: used.clone(),
                         settled: settled.clone(),
-                        has_read_key: has_read_key.clone(),
-                        known_key: known_key.clone(),
-                        repeat: call.repeat.clone(),
+                        known_key: Arc::default(),
+                        numbers: Arc::default(),
                     },
                     Instant::now(),
                 );
+                let around = step.clone();
                 let one = async {
                     if tries > 0 && options.retries > Some(0) {
                         self.pause(&call, undoes)
@@ -197,33 +189,28 @@ impl Run {
                     };
                     Ok(serde_json::to_value(limited.map_err(late)??))
                 };
-                let mut record = match INSIDE.scope(call.key.path(), one).await {
+                let outcome = INSIDE.scope(call.key.path(), STEP.scope(around, one)).await;
+                // Without a record, each replay comes to that call again.
+                if self.with(|state| state.has_unshielded(&call.key)) {
+                    return Err(outcome.err().unwrap_or_else(|| Failure::fatal(CANCELLED)));
+                }
+                is_keyed |= self.with(|state| state.replay.scope(&inside).is_keyed);
+                let mut record = match outcome {
                     Ok(Ok(result)) => {
-                        let keyed = has_read_key.load(Ordering::Relaxed)
-                            || self.with(|it| it.replay.misses(&Some(call.key.path())).has_keyed_step);
-                        queue::Step {
-                            result: Some(result),
-                            release: options.release,
-                            keyed,
-                            ..Default::default()
-                        }
+                        let (result, release) = (Some(result), options.release);
+                        queue::Step { result, release, keyed: is_keyed, ..Default::default() }
                     }
                     Ok(Err(error)) => {
                         return self
                             .abort(format!("cannot store the step `{}`: {error}", call.key.name))
                             .await;
                     }
-                    Err(failure) => {
-                        self.failed(&call, &failure, options, tries, has_read_key.load(Ordering::Relaxed))
-                    }
+                    Err(failure) => self.failed(&call, &failure, options, tries, is_keyed),
                 };
                 (record.usage, record.took_ms) =
                     (usage(used.take()), Some(began.elapsed().as_millis() as u64));
                 record.settled = usage(*settled.lock().unwrap_or_else(PoisonError::into_inner));
                 let goes_on = record.retry_ms.is_some();
-                if record.failed && !goes_on {
-                    Box::pin(self.note_failed_undo(&call)).await;
-                }
                 undoes = record.result.as_ref().is_some_and(|about| about[UNDOES] == true);
                 if let Err(failure) = self.write(self.clone().record(call.clone(), record)).await {
                     return self.end_with(failure).await;
@@ -234,38 +221,23 @@ impl Run {
             }
             Ok(())
         };
-        let note_cancel = |failure: &Failure| {
-            if failure.is_cancel() {
-                self.note_miss(&call, Missed::Failure(failure.clone()));
-            }
-        };
         let mut unfinished = Unfinished(&self, Some(&call));
         let record = self.outcome(&call, Box::pin(work)).await;
         unfinished.1 = None;
-        let record = record.inspect_err(note_cancel)?;
+        let record = record?;
         self.check_kept(&record).await;
         if record.state != "failed" {
-            self.note_result(&call, &record.result.value);
             return Run::result(&record);
         }
         let about: Value = Run::result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
         let failure = Failure { reason, is_fatal: about["fatal"] == true };
-        let is_open = about[UNDONE] != true && !failure.is_fatal;
-        if is_open && about[IN_DOUBT] == true || failure.is_cancel() {
-            self.note_miss(&call, Missed::Failure(failure.clone()));
-        } else if is_open && !doubts::is_refusal(&failure.reason) {
-            self.note_miss(&call, Missed::Other(failure.clone()));
-        } else {
-            self.with(|state| state.replay.misses(&call.key.inside).note_refusal(&call.key.name));
+        if is_marked(&record) {
+            self.note_doubt(&call.key, Doubt::Failed(failure.clone()));
         }
         self.with(|state| {
-            if options.retries.is_some() {
-                state.replay.misses(&call.key.inside).final_failure = record.order;
-            }
             let follows_cancel = state.replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
-            *state.replay.has_failed_undo(&call.key.inside) |= follows_cancel || about[UNDOES] == true;
-            state.doubtful.extend(record.order.filter(|_| about[IN_DOUBT] == true));
+            state.replay.scope(&call.key.inside).has_failed_undo |= follows_cancel || about[UNDOES] == true;
         });
         Err(self.thrown(failure, &record))
     }
@@ -304,25 +276,16 @@ impl Run {
         failure: &Failure,
         options: StepOptions,
         tries: u64,
-        has_read_key: bool,
+        is_keyed: bool,
     ) -> queue::Step {
         let goes_on = Some(tries) < options.retries && !failure.is_fatal;
         let pause = options.backoff.saturating_mul(2u32.saturating_pow(tries as u32).min(PAUSE_MAX));
         let causes = self.causes(failure);
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
-        let is_inherited = self.with(|state| causes.iter().any(|order| state.doubtful.contains(order)));
-        // The refusal of a later try, such as a rate limit, may say nothing about an earlier one.
-        let was_interrupted = self.with(|state| Some(call.seen) <= state.interrupted_at);
-        let is_refused = doubts::is_refusal(&failure.reason)
-            && (tries == 0 || failure.reason.contains("declin"))
-            && !(was_interrupted && doubts::is_about_caller(&failure.reason));
-        if !failure.is_fatal && (has_read_key && !is_refused || is_inherited) {
+        if is_keyed && !failure.is_fatal {
             about[IN_DOUBT] = true.into();
         }
-        if self.with(|state| state.replay.misses(&Some(call.key.path())).has_undone) {
-            about[UNDONE] = true.into();
-        }
-        if self.with(|state| *state.replay.has_failed_undo(&Some(call.key.path()))) {
+        if self.with(|state| state.replay.scope(&Some(call.key.path())).has_failed_undo) {
             about[UNDOES] = true.into();
             // Its next try must get the cancel inside, also in this run.
             self.with(|state| state.replay.entered.insert(call.key.path()));
@@ -332,15 +295,15 @@ impl Run {
             result: Some(about),
             failed: true,
             causes,
-            strict: self.options.is_strict,
             retry_ms: goes_on.then_some(pause.as_millis() as u64),
-            last: !goes_on && options.retries.is_some(),
+            last: !goes_on && (options.retries.is_some() || failure.is_fatal),
             ..Default::default()
         }
     }
 
     async fn record(self, Call { place, key, seen, .. }: Call, mut step: queue::Step) -> Result<(), Failure> {
-        (step.task, step.fence, step.seen) = (self.task.task, self.task.fence, Some(seen));
+        (step.task, step.fence, step.seen, step.checked) =
+            (self.task.task, self.task.fence, Some(seen), true);
         (step.name, step.occurrence, step.inside) =
             (key.name.clone(), Some(key.occurrence), key.inside.clone());
         let result = step.result.clone().unwrap_or_default();
@@ -374,16 +337,14 @@ impl RunningStep {
     /// As a request key for Synod, or as part of one, it is carried out once for the task, whichever worker holds it.
     /// Send it while the step runs, and as the agent that holds the task.
     pub async fn key(&self) -> Result<String, Failure> {
+        Ok(self.read_key().await?)
+    }
+
+    pub(crate) async fn read_key(&self) -> Result<String, Error> {
         let (Run { space, task, .. }, Key { inside, name, occurrence, .. }) = (&self.used.0, &self.key);
         let own = self.run().with(|state| state.replay.restarts.get(&self.key).copied());
         let restarts = own.or(task.grant["restarts"].as_u64()).unwrap_or(0);
-        if let Some(reason) = self.run().with(|state| state.replay.shift_at_key(&self.key)) {
-            return self.run().abort(reason).await;
-        }
-        if let Some(repeat) = self.repeat.clone() {
-            self.run().stop(repeat).await;
-        }
-        self.has_read_key.store(true, Ordering::Relaxed);
+        self.run().check_key(&self.key).await;
         let identity = space.identity().await?;
         let base = task.grant["key_base"].as_str().map_or_else(|| task.task.to_string(), str::to_owned);
         let key = synod_values::steps::key(&identity, base, restarts, inside.as_deref(), name, *occurrence);
@@ -400,7 +361,12 @@ impl RunningStep {
         count(&self.settled, usage);
     }
 
-    pub(super) fn run(&self) -> &Run {
+    /// Ends the task, whatever its function does.
+    pub(crate) async fn stop<T>(&self, reason: String) -> T {
+        self.run().abort(format!("in the step `{:.60}`, {reason}", self.key.name)).await
+    }
+
+    pub(crate) fn run(&self) -> &Run {
         &self.used.0
     }
 

@@ -15,7 +15,6 @@ fn limited(timeout: Option<Duration>) -> SuspendWait {
 
 impl Run {
     /// Pushes a child, once, and returns its number. It is cancelled if it is unfinished when this task ends.
-    #[track_caller]
     pub fn spawn(&self, queue: &str, body: &Value) -> impl Future<Output = Result<u64, Failure>> + use<> {
         self.spawn_with(
             queue,
@@ -24,15 +23,12 @@ impl Run {
     }
 
     /// The same with a name for the step, and all fields of a push.
-    #[track_caller]
     pub fn spawn_with(
         &self,
         name: &str,
         push: queue::Push,
     ) -> impl Future<Output = Result<u64, Failure>> + use<> {
         let (run, mut call) = (self.clone(), self.call("child", name, None));
-        call.site = Some(std::panic::Location::caller());
-        self.check_item(&mut call);
         let input = Some(
             synod_values::steps::checksum(&serde_json::json!([push.queue, push.body]).to_string()).into(),
         );
@@ -45,6 +41,8 @@ impl Run {
             parent: Some(run.task.task),
             fence: Some(run.task.fence),
             input,
+            checked: true,
+            shielded: call.is_shielded,
             ..push
         };
         let (own, place, record) = (run.clone(), call.place, call.key.record());
@@ -55,16 +53,17 @@ impl Run {
             Ok(())
         };
         async move {
-            let record = run.outcome(&call, run.write(send)).await;
-            if record.as_ref().is_err_and(Failure::is_cancel) {
-                run.note_item(&call);
+            let differs = |it: &StepsStep| it.exempt.is_none() && it.input.or(input) != input;
+            if run.with(|state| state.replay.records.get(&call.key).is_some_and(differs)) {
+                run.depart(
+                    &format!("the child `{:.60}` was recorded with another input", call.key.name),
+                    &call.key,
+                );
+                return std::future::pending().await;
             }
-            let record = record?;
-            if record.input.or(input) != input {
-                run.depart(&format!("the child `{}` was recorded with another input", record.name));
-            }
+            let record = run.outcome(&call, run.write(send)).await?;
             let child = record.child.unwrap_or(0);
-            run.with(|state| state.replay.misses(&call.key.inside).note_spawn(child, &call));
+            run.with(|state| state.replay.scope(&call.key.inside).children.push(child));
             Ok(child)
         }
     }
@@ -114,12 +113,7 @@ impl Run {
         if children.is_empty() {
             return Ok(Vec::new());
         }
-        let wait = SuspendWait { children: children.to_vec(), ..Default::default() };
-        let call = self.call("gather", "(gather)", Some(wait));
-        let end = self.outcome(&call, ready(Ok(()))).await;
-        let is_cancelled = end.as_ref().is_err_and(Failure::is_cancel);
-        self.with(|state| state.replay.misses(&call.key.inside).note_gathered(children, is_cancelled));
-        let end = end?;
+        let end = self.end_of(children, false).await?;
         if end.state != "done" {
             let reason = end.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
             let failure = Failure::fatal(format!("task {} is {}{reason}", end.child.unwrap_or(0), end.state));
@@ -131,6 +125,14 @@ impl Run {
             self.check_kept(end).await;
         }
         ends.iter().map(Run::result).collect()
+    }
+
+    /// Waits for the record of the child that fails first, or else of the last one.
+    pub(super) async fn end_of(&self, children: &[u64], is_shielded: bool) -> Result<StepsStep, Failure> {
+        let wait = SuspendWait { children: children.to_vec(), ..Default::default() };
+        let mut call = self.call("gather", "(gather)", Some(wait));
+        call.is_shielded |= is_shielded;
+        self.outcome(&call, ready(Ok(()))).await
     }
 
     /// Asks a person, and returns the answer. Each call needs an answer of its own.

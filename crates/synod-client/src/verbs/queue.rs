@@ -38,6 +38,8 @@ verb! { "Add a task to a queue. Use it to hand work to another agent; set `uniqu
     account: Option<String> = "The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.",
     unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
     labels: Vec<String> = "Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.",
+    shielded: bool = "A shielded step of its parent sends this, so a cancel by the parent's label leaves the task.",
+    checked: bool = "With `step`: you stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that.",
 } }
 
 verb! { "Add several tasks to a queue, all or none. Use it instead of many single pushes."
@@ -94,7 +96,7 @@ verb! { "Report that an attempt failed. Use it when you cannot do the task; it i
     retry_ms: Option<u64> = "Delay before the next attempt, in milliseconds. Default: the task's backoff.",
     usage: Option<FinishUsage> = "What the attempt has used since the last report.",
     causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
-    strict: bool = "Do not reopen a failure that the program has acted on.",
+    strict: bool = "Retired: it has no effect.",
     outage: bool = "A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.",
     discard: Vec<u64> = "The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again.",
     reject: bool = "Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`.",
@@ -153,13 +155,13 @@ verb! { "Cancel tasks, including leased tasks. Use it when work is no longer nee
 verb! { "Retry dead or cancelled tasks. Use it when the cause of the failure is fixed: the tasks get new attempts."
 "queue" "retry" Retry -> RetryReply {
     tasks: Vec<u64> = "The tasks.",
-    from: Option<String> = "Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.",
-    occurrence: Option<u64> = "The step's position among the steps with this name, from 1. Default 1.",
-    inside: Option<String> = "The path of the enclosing step, such as `agent#1/tool#2`.",
-    force: bool = "Go on although the task, its parent or a descendant may have compensated.",
-    children: Option<String> = "What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.",
-    again: Vec<String> = "Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.",
-    keep: bool = "Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.",
+    from: Option<String> = "The name or path of a step, such as `agent#1/tool#2`. It and all later steps are forgotten, with the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.",
+    occurrence: Option<u64> = "Retired: give `from` a path.",
+    inside: Option<String> = "Retired: give `from` a path.",
+    force: bool = "Overrule the stop that `why` shows: repeat the final failures that have ended the task, with their idempotency keys, and accept its records.",
+    children: Option<String> = "Retired: retry the children by their numbers.",
+    again: Vec<String> = "With `force`: the names or paths of the failed steps to repeat, even if the task is done.",
+    keep: bool = "Retired: `force` keeps all results.",
     selected_by: Option<String> = "The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.",
 } }
 
@@ -224,13 +226,14 @@ verb! { "Record the result or failure of a step of a task that you hold, and ext
     failed: bool = "The step has failed, and `result` describes the error. A later record replaces the failure.",
     causes: Vec<u64> = "The `order` of each recorded failure that caused this failure.",
     retry_ms: Option<u64> = "With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.",
-    last: bool = "With `failed`: its retries are used up, so only `retry` reopens it.",
-    strict: bool = "Do not reopen a failure that the program has acted on.",
+    last: bool = "With `failed`: the failure is fatal, or its retries are used up, so only `retry` reopens it.",
+    strict: bool = "Retired: it has no effect.",
     release: Option<u64> = "Also release the exclusive key that the task holds with this fence.",
     settled: Option<FinishUsage> = "Usage that the step's calls have already settled. It is shown with the step, and not counted again.",
     discard: Vec<u64> = "With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.",
     in_doubt: bool = "With `failed`: it may have had its effect, for example because only its answer was lost.",
     keyed: bool = "Without `failed`: it has used its idempotency key.",
+    checked: bool = "You stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that.",
 } }
 
 verb! { "Suspend a task that you hold while it sleeps, or waits for a signal or for its children. The attempt does not count. Use it instead of holding a task while you wait; read the outcome with `steps`."
@@ -328,7 +331,7 @@ verb! { "List tasks by queue, state and holder. Use it to see which work is open
     cost_min: Option<u64> = "Only tasks that have cost at least this much with their children, in thousandths of a cent.",
     failed: bool = "Only tasks that are dead, or that have a failed attempt and have not ended.",
     brief: bool = "Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.",
-    compensations: bool = "Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.",
+    compensations: bool = "Only tasks that a shielded step has led to, and that are not done. With `label`, the task of that step has the label too.",
 } }
 
 verb! { "Count the tasks of a queue by state. Use it to see how long a queue is."

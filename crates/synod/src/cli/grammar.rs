@@ -166,7 +166,7 @@ fn positional(field: &Field, index: usize, last: bool) -> Arg {
 }
 
 fn option(field: &Field) -> Arg {
-    let arg = Arg::new(field.name).long(spelling(field.name)).help(about(field));
+    let arg = Arg::new(field.name).long(spelling(field.name)).help(about(field)).hide(field.is_retired());
     let arg = if field.name.contains('_') { arg.alias(field.name) } else { arg };
     match field.kind {
         Kind::Bool => arg.action(ArgAction::SetTrue),

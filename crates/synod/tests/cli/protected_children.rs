@@ -39,14 +39,9 @@ struct Order {
 impl Order {
     /// A worker replays the parent up to its spawn, and returns the child.
     fn spawn(&self) -> Value {
-        self.replay().0
-    }
-
-    /// The same, with the fence of the parent.
-    fn replay(&self) -> (Value, Value) {
         let fence = tasks(&self.house, "claim orders --lease-ms 1h --as heron")[0]["fence"].take();
         let step = format!("--step pay --parent {} --fence {fence} --as heron", self.parent);
-        (self.house.ask(&format!("queue push pay 1 {step}"))["task"].take(), fence)
+        self.house.ask(&format!("queue push pay 1 {step}"))["task"].take()
     }
 
     /// The number and fence of the child, if it may run.
@@ -96,18 +91,9 @@ fn the_same_child_goes_on(stage: Stage, way: Way) {
         Way::ByAnAgent => tasks(house, &format!("retry {parent} --as heron")),
         Way::ByNumber | Way::Unprotected => tasks(house, &format!("retry {parent}")),
     };
-    // The no outlasts the stop. Only the retry of a parent that has died of it asks again.
-    if stage == Stage::Refused {
-        let (same, fence) = order.replay();
-        let state = house.ask(&format!("queue show {child}"))["state"].take();
-        assert_eq!((&same, state), (&child, json!("cancelled")), "{case}");
-        house.ask(&format!("queue fail {parent} {fence} --fatal --as heron"));
-        tasks(house, &format!("retry {parent}{}", if way == Way::ByAnAgent { " --as heron" } else { "" }));
-    }
     assert_eq!(order.spawn(), child, "{case}");
     if stage == Stage::Refused {
-        let question = house.ask(&format!("queue show {child}"))["question"].to_string();
-        assert!(question.contains("again, after a person's no;"), "{case}: {question}");
+        return assert_eq!(house.ask(&format!("queue show {child}"))["state"], "cancelled", "{case}");
     }
     tasks(house, resume);
     assert_eq!(house.ask("queue stats pay")["pushed"], 1, "{case}");
@@ -138,7 +124,7 @@ fn the_retry_of_a_parent_continues_its_protected_child() {
 }
 
 #[test]
-fn a_resume_skips_a_child_that_a_spawn_has_replaced() {
+fn a_resume_leaves_a_child_that_a_spawn_has_replaced() {
     let house = House::open();
     let parent = house.ask("queue push orders 1 --labels order=1")["task"].take();
     let order = Order { house, parent };
@@ -149,6 +135,7 @@ fn a_resume_skips_a_child_that_a_spawn_has_replaced() {
     let fence = tasks(house, "claim orders --as heron")[0]["fence"].take();
     house
         .ask(&format!("queue push pay-v2 1 --step pay --parent {} --fence {fence} --as heron", order.parent));
-    tasks(house, "retry --label order=1 --state cancelled");
+    let said = house.run(&["queue", "retry", "--label", "order=1", "--state", "cancelled"]);
+    assert!(said.err.contains("a new task in its place"), "{said:?}");
     assert_eq!(house.ask(&format!("queue show {child}"))["state"], "cancelled");
 }

@@ -2,12 +2,11 @@
 
 mod batches;
 mod cancels;
+mod doubts;
 mod erased;
 mod keys;
-mod loops;
 mod pushes;
 mod scripts;
-mod shifts;
 
 use crate::common::block;
 use crate::common::child::{Said, search_path};
@@ -37,6 +36,25 @@ fn drain(house: &House, script: &str) -> Said {
 
 fn push(house: &House) -> String {
     house.ask("queue push q top --backoff-ms 0")["task"].to_string()
+}
+
+fn state_of(house: &House, task: &str) -> Value {
+    house.ask(&format!("queue show {task}"))["state"].clone()
+}
+
+/// Runs a function with a grace period until its task has ended, and returns the state of that task.
+fn state_after<Fut>(house: &House, task: &str, function: impl Fn(Run) -> Fut + Copy) -> Value
+where
+    Fut: Future<Output = Result<(), Failure>>,
+{
+    let (space, options) =
+        (house.space().agent("heron"), RunOptions::default().cancel_grace(Duration::from_secs(600)));
+    block(async {
+        while let Some(claimed) = space.queue().claim("q", Claim::default()).await.unwrap().pop() {
+            space.queue().run_with(claimed, options, function).await.unwrap();
+        }
+    });
+    state_of(house, task)
 }
 
 const RESEARCH: &str = r#"
@@ -149,8 +167,9 @@ fn pages_of_steps_go_beyond_the_numbers_of_the_space() {
 fn a_key_stays_across_attempts_and_a_failure_is_not_recorded() {
     let house = House::open();
     let task = push(&house);
-    let script = r#"synod step pay -- sh -c 'echo $SYNOD_STEP_KEY >> keys; printf "\377"; [ $SYNOD_ATTEMPT = 2 ]' > paid
-synod step nap --sleep 1 || [ $? = 75 ] && synod step pay --occurrence 1 -- false | cmp - paid"#;
+    let script = r#"pay='echo $SYNOD_STEP_KEY >> keys; printf "\377"; [ $SYNOD_ATTEMPT = 2 ]'
+synod step pay -- sh -c "$pay" > paid
+synod step nap --sleep 1 || [ $? = 75 ] && synod step pay --occurrence 1 -- sh -c "$pay" | cmp - paid"#;
     until("it is done", || {
         drain(&house, script);
         house.ask(&format!("queue show {task}"))["state"] == "done"
@@ -380,7 +399,7 @@ fn a_run_in_rust_restarts_holds_a_key_and_compensates_its_cancel() {
         run.release(fence).await?;
         Err::<(), _>(cancel)
     };
-    let options = RunOptions::default().strict().cancel_grace(Duration::from_secs(600));
+    let options = RunOptions::default().cancel_grace(Duration::from_secs(600));
     block(async {
         for expected in ["ready", "waiting", "cancelled"] {
             if expected == "cancelled" {

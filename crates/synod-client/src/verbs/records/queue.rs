@@ -40,6 +40,7 @@ PushAllTask {
     account: Option<String> = "The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.",
     unattended: bool = "Cancel the run if it needs more than its budget or its account has, instead of asking a person.",
     labels: Vec<String> = "Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.",
+    shielded: bool = "A shielded step of its parent sends this, so a cancel by the parent's label leaves the task.",
 } }
 
 record! { "The reply to `queue.push_all`."
@@ -134,7 +135,7 @@ record! { "The reply to `queue.cancel`."
 CancelReply {
     tasks: Vec<u64> = "Tasks that were cancelled.",
     ended: Vec<u64> = "Tasks that had ended already.",
-    left: Vec<u64> = "Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100.",
+    left: Vec<u64> = "Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and retried children of shielded steps; at most 100.",
     compensating: Vec<u64> = "Cancelled tasks that continue during their grace period, to compensate.",
 } }
 
@@ -143,7 +144,7 @@ RetryReply {
     tasks: Vec<u64> = "Tasks that will be tried again.",
     kept: Vec<u64> = "Tasks left unchanged: they had not ended, or were done.",
     skipped: Vec<u64> = "Tasks left unchanged because of `selected_by`.",
-    left: Vec<u64> = "Descendants that stay cancelled, because they had been retried without their parents; retry them again.",
+    left: Vec<u64> = "Children that do not go on with their parents, at most 100; see their `why`.",
 } }
 
 record! { "The reason for the pause, and whether to take back leased tasks."
@@ -323,6 +324,7 @@ ShowReply {
     account: Option<String> = "The customer that pays for it.",
     labels: Vec<String> = "Its labels, including inherited labels.",
     asked: Option<String> = "The question that `answer` belongs to.",
+    cancel: Option<String> = "How far it has come with its cancel, if it has a grace period.",
 } }
 
 record! { "The reply to `queue.list`."
@@ -363,6 +365,7 @@ WhyReply {
     state: String = "Its state.",
     because: Vec<String> = "Sentences that explain the state and what happens next.",
     next: u64 = "When the state changes without a command; 0 when it does not.",
+    remedy: Option<String> = "If a plain retry would not get the task further: the sentences that say why, and what to do.",
 } }
 
 record! { "The reply to `queue.await`."
@@ -422,6 +425,7 @@ StepsStep {
     restarts: Option<u64> = "With `all`: the `restarts` for its idempotency key, if they are not those of the claim.",
     place: Option<u64> = "With `all`: the `seen` of its first call.",
     keyed: bool = "With `all`: it has used its idempotency key.",
+    exempt: Option<String> = "With `all`: the checks that do not apply to it.",
 } }
 
 record! { "With `transcript`: its entries, oldest first."

@@ -9,12 +9,12 @@
 
 mod branches;
 mod carry;
+mod commands;
+mod doubts;
 mod keys;
-mod loops;
 mod pipes;
 mod program;
 mod scope;
-mod shifts;
 mod skips;
 mod waits;
 
@@ -28,7 +28,8 @@ use branches::Branch;
 pub use branches::{Branches, LATE};
 pub use carry::key_base;
 use clap::{ArgAction, ArgGroup, ArgMatches, Command};
-pub use loops::lost_answer;
+pub use commands::CommandKey;
+pub use doubts::lost_answer;
 pub use scope::{ABORTED, GIVEN_BACK, Scope};
 use scope::{Failed, Kind};
 use serde_json::Value;
@@ -48,6 +49,8 @@ pub const FATAL: u8 = 65;
 pub const FATAL_FILE: &str = "fatal";
 /// The file there which says that the worker stops, so that no step begins.
 pub const STOP_FILE: &str = "stop";
+/// The file of a scope which says that one of its steps has been tried again.
+const REPEATED: &str = "repeated";
 /// How long to wait for a node that is away.
 pub(super) const PATIENCE: Duration = Duration::from_secs(3_600);
 /// clap would list all kinds of steps in one line, which it does not wrap.
@@ -66,6 +69,7 @@ pub fn command() -> Command {
         .arg(flag("emit", "Also append each line of CMD to the output of the task").requires("cmd"))
         .arg(number("retries", "N", "Run CMD again up to N times if it fails; the program gets only the last failure").requires("cmd"))
         .arg(option("backoff", "MS", "Delay before the first retry; doubles with each retry; default 1s").requires("retries"))
+        .arg(flag("no-key", "CMD has no effect: it gets no key, and may be called again after a failure").requires("cmd"))
         .arg(option("spawn", "QUEUE", "Push a child to this queue, and print its number"))
         .arg(option("body", "BODY", "With --spawn, the content of the child: JSON or text").requires("spawn"))
         .arg(flag("gather", "Wait for the children named NAME, and print their results, one on each line"))
@@ -79,7 +83,7 @@ pub fn command() -> Command {
         .arg(option("to", "WHOM", "Who is asked: a person, or the caller of the task over A2A").value_parser(["person", "caller"]).requires("ask"))
         .arg(number("occurrence", "N", "The step's position among the steps with this name; default: counted in the order of the calls"))
         .group(ArgGroup::new("kind").args(["cmd", "spawn", "gather", "sleep", "receive", "ask", "hold", "release"]).required(true))
-        .after_help("Call it from a program that `synod work` runs. CMD gets a stable key for outside services in SYNOD_STEP_KEY. CMD may have steps of its own.\nIf CMD fails, its exit status is recorded and passed on. The next attempt runs it again, unless a later step has succeeded.\nIf the task has to wait, or its budget is used up, the task is suspended and the step exits with 75. Exit your program with the same status, as `set -e` does. The program then starts again later.\n\nExample: plan=$(synod step plan -- ./plan.sh)")
+        .after_help("Call it from a program that `synod work` runs. CMD gets a stable key for outside services in SYNOD_STEP_KEY. CMD may have steps of its own.\nIf CMD fails, its exit status is recorded and passed on. The next attempt runs it again, unless a later call has followed it.\nIf the task has to wait, or its budget is used up, the task is suspended and the step exits with 75. Exit your program with the same status, as `set -e` does. The program then starts again later.\n\nExample: plan=$(synod step plan -- ./plan.sh)")
 }
 
 /// A step of the task that the calling program holds.
@@ -94,8 +98,6 @@ struct Step<'a> {
     /// The path of the step around it.
     inside: Option<String>,
     scope: Scope,
-    /// Whether the last call of its scope has failed.
-    follows_failure: bool,
 }
 
 /// A number in the environment.
@@ -112,10 +114,6 @@ pub(super) fn count(kind: &str, name: &str) -> std::io::Result<u64> {
     // An append is atomic, and leaves the position behind its own byte.
     file.write_all(b".")?;
     std::io::Seek::stream_position(&mut file)
-}
-
-fn is_strict() -> bool {
-    variable("SYNOD_STRICT").is_some()
 }
 
 fn worker_stops() -> bool {
@@ -180,18 +178,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let inside = std::env::var("SYNOD_STEP").ok().filter(|_| outer.is_none());
     let own_try = inside.as_ref().and(std::env::var("SYNOD_STEP_TRY").ok());
     let scope = Scope::of(own_try.as_deref());
-    let follows_failure = scope.is_failing();
-    let step = Step {
-        space,
-        task,
-        fence,
-        kind: "child",
-        name,
-        occurrence: 0,
-        inside: inside.clone(),
-        scope,
-        follows_failure,
-    };
+    let step = Step { space, task, fence, kind: "child", name, occurrence: 0, inside: inside.clone(), scope };
     if let Some(held) = matches.number("release") {
         return step.release_key(held).await;
     }
@@ -265,8 +252,9 @@ impl Step<'_> {
     async fn print(&self, step: &StepsStep) -> Result<Exit, Failure> {
         let (StepsStep { name, result, .. }, task) = (step, self.task);
         if result.redacted {
+            let from = steps::address(step.inside.as_deref(), name, step.occurrence);
             return self.abort(format!(
-                "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from '{name}'`, which also repeats the effects of all later steps"
+                "the result of the step `{name}` was redacted; run it again with `synod queue retry {task} --from {from}`, which also repeats the effects of all later steps"
             )).await;
         }
         step.hold_fence.map_or(Ok(()), |held| self.note_shell(held))?;
@@ -295,35 +283,23 @@ impl Step<'_> {
         order.map_or(Ok(()), |order| self.scope.note_failure(Failed { kind, order, status, is_replayed }))
     }
 
-    /// Compares a call with its record. False if the task is given back.
-    async fn check_input(&self, recorded: Option<&StepsStep>, input: u64) -> Result<bool, Failure> {
-        let Some(record) = recorded.filter(|it| it.input.is_some_and(|known| known != input)) else {
-            return Ok(true);
-        };
-        let Step { task, kind, name, .. } = *self;
-        let about = self
-            .space
-            .send(&queue::Steps { task, all: true, brief: true, limit: Some(1), ..Default::default() })
-            .await?;
-        if about.warnings.iter().any(|it| it.contains(steps::REOPENED)) {
-            let is_open = record.keyed
-                && !synod_client::doubts::only_tells(name)
-                && about.warnings.iter().all(|it| it != steps::KEPT);
-            if is_open && !self.check_outdated(record.order, input).await? {
-                return Ok(false);
-            }
-            self.warn(format!("`{name:.60}` keeps its record, although it now has another input")).await?;
-            return Ok(true);
+    /// Stops a call whose record has another input. A step that is tried again may have a corrected one.
+    ///
+    /// That holds for the first repeat of a scope only: behind it, the record and its key may be those of another item.
+    async fn check_input(&self, recorded: Option<&StepsStep>, input: u64) -> Result<(), Failure> {
+        let Some(record) = recorded else { return Ok(()) };
+        let is_first = self.scope.read(REPEATED).is_none();
+        let may_differ = record.reopened && self.kind == "step" && is_first;
+        if record.reopened || record.tries.is_some() && record.state == "done" {
+            self.scope.append(REPEATED, "")?;
         }
-        let text = format!(
-            "the {kind} `{name}` was recorded with another input; code between steps must be deterministic"
-        );
-        self.depart(text).await.map(|()| true)
-    }
-
-    /// Warns that a replay may go wrong. Under `--strict` the task is dead then.
-    async fn depart(&self, text: String) -> Result<(), Failure> {
-        if is_strict() { self.abort(text).await } else { self.warn(text).await }
+        let is_exempt = record.exempt.as_ref().is_some_and(|it| it == "input" || is_first);
+        if may_differ || is_exempt || record.input.is_none_or(|known| known == input) {
+            return Ok(());
+        }
+        let Step { kind, name, .. } = *self;
+        let what = format!("the {kind} `{name:.100}` was recorded with another input");
+        self.abort(skips::departed(&what, self.task, record)).await
     }
 
     async fn warn(&self, text: String) -> Result<(), Failure> {
@@ -342,8 +318,10 @@ impl Step<'_> {
     async fn end_attempt<T>(&self, text: String, cause: Option<u64>) -> Result<T, Failure> {
         let (task, fence, reason) = (self.task, self.fence, Some(text.clone()));
         let (fatal, causes) = (cause.is_none(), cause.into_iter().collect());
-        let fail = queue::Fail { task, fence, reason, fatal, causes, strict: true, ..Default::default() };
+        let fail = queue::Fail { task, fence, reason, fatal, causes, ..Default::default() };
         let state = self.space.send(&fail).await?.state;
+        let remedy = self.space.remedy(task).await.filter(|_| cause.is_some());
+        let text = remedy.map_or(text.clone(), |remedy| format!("{text}; {remedy}"));
         Scope::of(None).append(ABORTED, &format!("{state} {text}"))?;
         Err(Failure::refused(text))
     }
@@ -355,7 +333,6 @@ impl Step<'_> {
         let input =
             steps::checksum(&serde_json::json!([matches.text("spawn"), matches.word("body")]).to_string())
                 .into();
-        self.check_shift(recorded.as_ref(), input).await?;
         self.check_input(recorded.as_ref(), input).await?;
         if recorded.as_ref().is_none_or(|it| it.reopened) {
             self.check_keys().await?;
@@ -363,6 +340,7 @@ impl Step<'_> {
         let push = queue::Push {
             inside: self.inside.clone(),
             input: Some(input),
+            checked: true,
             queue: matches.text("spawn").into(),
             body,
             step: Some(self.name.into()),

@@ -59,7 +59,7 @@ pub fn command() -> Command {
     ));
     options(work)
         .arg(option("expose", "DESCRIPTION", "Expose the queue as an agent that others can call over A2A"))
-        .arg(flag("strict", "Never repeat a failed step once a later step has run. Fail a task whose steps change"))
+        .arg(flag("strict", "Has no effect").hide(true))
         .arg(flag("text", "Pass CMD only the text of the body, such as the text of an A2A message").conflicts_with("raw"))
         .after_help("CMD gets SYNOD_TASK, SYNOD_FENCE, SYNOD_ATTEMPT, SYNOD_QUEUE, SYNOD_SPACE, SYNOD_AGENT and the TRACEPARENT of the task in its environment, and the task's body as JSON on standard input.\nFor an A2A call, it also gets SYNOD_CALLER and SYNOD_CONVERSATION.\nExit status 0 finishes the task with the output of CMD as the result; any other status fails it with the end of standard error as the reason.\nOutput that is longer than the setting body_max_bytes, or not text, is stored as a blob; the result is then its name, for `synod blob get`.\nWith `synod step`, a later execution of CMD skips the finished steps. When the worker is stopped, running steps get 10 s to end.\n\nExample: synod work greetings --concurrency 4 -- ./greet.sh")
 }
@@ -93,7 +93,6 @@ struct Plan {
     drain: bool,
     raw: bool,
     text: bool,
-    is_strict: bool,
     json: bool,
     env: Vec<(&'static str, String)>,
 }
@@ -112,7 +111,6 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
     let mut env = place.env(&name);
     // A program may change SYNOD_SPACE and SYNOD_AGENT for its commands.
     env.extend([source.env(), ("SYNOD_HOLDER", format!("{}/{name}", place.space))]);
-    env.extend(matches.is("strict").then(|| ("SYNOD_STRICT", "1".to_owned())));
     let plan = Arc::new(Plan {
         source,
         cmd: matches.words("cmd"),
@@ -124,7 +122,6 @@ pub async fn work(place: &Place, matches: &ArgMatches, source: Source) -> Result
         drain: matches.is("drain"),
         raw: matches.is("raw"),
         text: matches.is("text"),
-        is_strict: matches.is("strict"),
         json: place.json,
         env,
     });
@@ -258,7 +255,7 @@ async fn one(
     let input =
         if plan.text { synod_a2a::text_of(&piece.grant["body"]).into() } else { piece.input(plan.raw) };
     let child = Child::spawn(&plan.cmd, &env, input);
-    (piece.is_strict, piece.steps) = (plan.is_strict, Some(steps.clone()));
+    piece.steps = Some(steps.clone());
     let held = piece.keep(agent)?;
     let child = match child {
         Ok(child) => child,
@@ -328,7 +325,8 @@ fn summary(word: &str, took: &str, state: &str, detail: &str) -> String {
     if !state.is_empty() {
         line.push_str(&format!(", now {}", show::harmless(state)));
     }
-    let detail = show::brief(&Value::from(detail.lines().next_back().unwrap_or_default()), 200);
+    let room = if state == "dead" { 1_000 } else { 200 }; // For the remedy.
+    let detail = show::brief(&Value::from(detail.lines().next_back().unwrap_or_default()), room);
     if !detail.is_empty() {
         line.push_str(&format!(": {detail}"));
     }

@@ -1,7 +1,6 @@
 //! `queue retry` and `queue cancel` for all tasks that match, a page at a time.
 
 mod doubles;
-mod skips;
 
 use super::words;
 use crate::cli::common::args::{Typed, option};
@@ -13,9 +12,7 @@ use crate::cli::show::{self, Progress, counted};
 use clap::{ArgGroup, ArgMatches, Command};
 use doubles::take_out_doubles;
 use serde_json::{Value, json};
-use skips::{being_cancelled, take_out_repeats};
 use std::collections::{BTreeMap, BTreeSet};
-use synod_client::steps::{IN_DOUBT, OWES_COMPENSATION, OWN_ERROR, REPLACED};
 
 const FILTERS: [(&str, &str, &str); 5] = [
     ("label", "LABEL", "Instead of numbers: all tasks with this label"),
@@ -70,6 +67,8 @@ struct Found {
     parent: Option<u64>,
     /// Its queue and its unique key, if it is dead or cancelled.
     unique: Option<(String, String)>,
+    /// Whether it has yet to handle its cancel.
+    is_cancelling: bool,
 }
 
 impl Found {
@@ -77,7 +76,8 @@ impl Found {
         let text = |name: &str| task[name].as_str().map(str::to_owned);
         let has_failed = task["state"] == "dead" || task["state"] == "cancelled";
         let unique = text("queue").zip(text("unique")).filter(|_| has_failed);
-        Found { parent: task["parent"].as_u64(), unique }
+        let is_cancelling = task["cancel"] == "requested" || task["cancel"] == "delivered";
+        Found { parent: task["parent"].as_u64(), unique, is_cancelling }
     }
 }
 
@@ -100,44 +100,31 @@ async fn find(
     Ok(found)
 }
 
-async fn why(space: &synod_client::Space, task: u64) -> Result<String, Failure> {
-    match space.call("queue", "why", &json!({"task": task})).await {
-        Err(synod_client::Error::Refused(_)) => Ok(String::new()),
-        reply => Ok(reply?["because"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()),
-    }
-}
-
 /// What a cancel leaves in its tasks, and a retry must repeat.
 fn filter_of(matches: &ArgMatches) -> &str {
     matches.word("label").or(matches.word("queue")).unwrap_or_default()
 }
 
-/// Of the cancelled tasks that are dead: those that compensate when they are retried, and those of which no record tells.
-async fn owing(
+/// Those in these states that have yet to handle their cancel.
+async fn cancelling(
     space: &synod_client::Space,
     matches: &ArgMatches,
-    cancelled: &BTreeSet<u64>,
-) -> Result<(Vec<u64>, Vec<u64>), Failure> {
-    let (mut owing, mut unknown) = (Vec::new(), Vec::new());
-    let dead = find(space, matches, [json!({"state": "dead"})]).await?;
-    for task in dead.into_keys().filter(|task| cancelled.contains(task)) {
-        let because = why(space, task).await?;
-        owing.extend(because.contains(OWES_COMPENSATION).then_some(task));
-        unknown.extend(because.contains(OWN_ERROR).then_some(task));
-    }
-    Ok((owing, unknown))
+    states: &[&str],
+) -> Result<Vec<u64>, Failure> {
+    let found = find(space, matches, states.iter().map(|state| json!({"state": state}))).await?;
+    Ok(found.into_iter().filter(|(_, it)| it.is_cancelling).map(|(task, _)| task).collect())
 }
 
 fn numbers<'r>(reply: &'r Value, name: &str) -> impl Iterator<Item = u64> + use<'r> {
     reply[name].as_array().into_iter().flatten().filter_map(Value::as_u64)
 }
 
-/// After a retry: names the descendants that it has left cancelled.
+/// After a retry: names the children that it has left as they are.
 pub fn note_left(reply: &Value) {
     let left: Vec<u64> = numbers(reply, "left").collect();
     if !left.is_empty() {
         show::note(format!(
-            "these tasks stay cancelled, because they had been retried without their parents: {}; continue them with `synod queue retry TASK`",
+            "these children do not go on with their parents: {}; see `synod why TASK`, and retry them by their numbers",
             named(&left)
         ));
     }
@@ -151,22 +138,14 @@ pub async fn note_cancelled(space: &synod_client::Space, reply: &Value) {
         ));
     }
     for task in numbers(reply, "ended").take(BATCH) {
-        let Ok(because) = why(space, task).await else {
+        let Ok(shown) = space.call("queue", "show", &json!({"task": task})).await else {
             return show::note(format!(
                 "the cancel holds, but the node did not tell whether the ended tasks have compensated; see `synod queue why {task}`"
             ));
         };
-        if because.contains(OWES_COMPENSATION) {
+        if Found::of(&shown).is_cancelling {
             show::note(format!(
-                "task {task} has not compensated; let it do so with `synod queue retry {task}`"
-            ));
-        } else if because.contains(REPLACED) {
-            show::note(format!(
-                "task {task} was replaced, and this cancel does not reach the new task; find that with `synod queue tree`, or cancel by a label"
-            ));
-        } else if because.contains(IN_DOUBT) {
-            show::note(format!(
-                "a failed step of task {task} may have had its effect, which this cancel does not undo; see `synod queue why {task}`"
+                "task {task} has not handled its cancel; let it do so with `synod queue retry {task}`"
             ));
         }
     }
@@ -207,7 +186,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         .map_err(|error| Failure::usage(format!("the arguments are no JSON: {error}")))?;
     let states = state.as_ref().map_or(usual, std::slice::from_ref);
     let spares = is_by_label && matches.word("queue").is_none() && !matches.is("force");
-    // The refunds are listed last, so that none is new to that list.
+    // The shielded ones are listed last, so that none is new to that list.
     let select = async || {
         let mut found = find(&space, matches, states.iter().map(|state| json!({"state": state}))).await?;
         let refunds =
@@ -217,7 +196,7 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     };
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
     let resumes = name == "retry" && state == Some("cancelled");
-    let ending = if resumes { being_cancelled(&space, matches).await? } else { Vec::new() };
+    let ending = if resumes { cancelling(&space, matches, &LIFE[..UNFINISHED]).await? } else { Vec::new() };
     let (mut found, mut left) = select().await?;
     let ending = ending.into_iter().filter(|task| !found.contains_key(task));
     refused.extend(
@@ -227,7 +206,6 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     if name == "cancel" {
         fields["selected_by"] = json!(filter_of(matches));
     } else if !(matches.is("force") && matches.word("queue").is_some()) {
-        dropped = take_out_repeats(&space, matches, &mut found, &mut refused).await?;
         take_out_doubles(&space, matches, &mut found, &mut refused).await?;
         fields["selected_by"] = json!(state.map_or("", |_| filter_of(matches)));
     }
@@ -237,12 +215,6 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         tried.extend(tasks.iter().copied());
         let mut batches: Vec<&[u64]> = tasks.chunks(BATCH).rev().collect();
         while let Some(batch) = batches.pop() {
-            // The retry of its parent may just have replaced it, and for a single task `force` would overrule that.
-            if let ("retry", [task]) = (name, batch)
-                && why(&space, *task).await?.contains(REPLACED)
-            {
-                continue;
-            }
             fields["tasks"] = json!(batch);
             match space.call("queue", name, &fields).await {
                 Ok(reply) => {
@@ -284,14 +256,11 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             break;
         }
     }
-    let (dead, unknown) =
-        if name == "cancel" { owing(&space, matches, &tried).await? } else { Default::default() };
+    let mut dead = if name == "cancel" { cancelling(&space, matches, &["dead"]).await? } else { Vec::new() };
+    dead.retain(|task| tried.contains(task));
     let schedules = if is_by_label { scheduled(&space, filter_of(matches)).await? } else { Vec::new() };
     let skipped = format!("skipped those that another cancel has stopped: {}", named(&dropped));
-    if changed.is_empty()
-        && refused.is_empty()
-        && schedules.is_empty()
-        && [&left, &dead, &unknown].iter().all(|it| it.is_empty())
+    if changed.is_empty() && refused.is_empty() && schedules.is_empty() && left.is_empty() && dead.is_empty()
     {
         return Err(Failure::nothing(match dropped.is_empty() {
             true if is_by_label && !tried.is_empty() => {
@@ -314,24 +283,18 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
         show::note("their running steps may still push tasks, so cancel again when they have ended");
     }
     if !left.is_empty() {
-        text += &format!(" and left {} running, which may undo the work of a saga", named(&left));
+        text += &format!(" and left {}, which shielded steps have pushed", named(&left));
         json["left"] = json!(left);
-        show::note("a saga cancels its own children; cancel any other task that is no refund by its number");
+        show::note("cancel such a task by its number if it is no compensation");
     }
     if let stopped @ [_, ..] = &stopped.difference(&tried).collect::<Vec<_>>()[..] {
         json["left"] = json!(stopped);
         note_left(&json);
     }
     if !dead.is_empty() {
-        text += &format!("; dead, and not compensated until `synod queue retry`: {}", named(&dead));
+        text +=
+            &format!("; dead, and waiting for `synod queue retry` to handle the cancel: {}", named(&dead));
         json["dead"] = json!(dead);
-    }
-    if !unknown.is_empty() {
-        text += &format!(
-            "; dead of errors of their own, so check whether they have compensated: {}",
-            named(&unknown)
-        );
-        json["unknown"] = json!(unknown);
     }
     if !schedules.is_empty() {
         let names: Vec<_> =

@@ -6,11 +6,12 @@
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::Failure;
 use crate::cli::common::place::Place;
+use crate::cli::programs::step::CommandKey;
 use crate::cli::{grammar, show};
 use clap::ArgMatches;
 use std::env::var;
-use synod_client::Space;
 use synod_client::verbs::queue::{Show, ShowReply};
+use synod_client::{Error, KEY_REUSED, Space, repeated_command};
 
 /// The space of the task, if the command acts under the name of its worker.
 fn space_of_holder(place: &Place) -> Option<String> {
@@ -59,12 +60,39 @@ pub async fn space(place: &Place, command: &str, matches: &ArgMatches) -> Result
     }
     if depends_on_worker(place, matches) {
         let risk = if has_key { repeated("in another space") } else { OWN_KEY.to_owned() };
-        if var("SYNOD_STRICT").is_ok() {
-            return Err(Failure::usage(risk));
-        }
-        show::note(risk);
+        return Err(Failure::usage(risk));
     }
     Ok(own.map(|own| space.with_parent(own)).unwrap_or(space))
+}
+
+/// Sends a command. In a step, one that is not safe to repeat and has no request key gets one from that step.
+pub async fn send(
+    place: &Place,
+    space: &Space,
+    (command, body): (&str, &str),
+    matches: &ArgMatches,
+    send: impl AsyncFnOnce(&Space, Option<&str>) -> Result<Result<String, Error>, Failure>,
+) -> Result<String, Failure> {
+    let repeated_command = repeated_command(command, body).filter(|_| matches.word(grammar::KEY).is_none());
+    let Some(own) = repeated_command.map(CommandKey::take).transpose()?.flatten() else {
+        return Ok(send(space, None).await??);
+    };
+    let is_worker = space_of_holder(place).is_some();
+    let space = match if is_worker { task(place, space).await? } else { None } {
+        Some(shown) => space.with_keys_of(shown.task),
+        None if is_worker && matches.word("as").is_none() => {
+            return Err(Failure::usage(repeated("in another space")));
+        }
+        None => space.clone(),
+    };
+    let reply = send(&space, Some(&own.key)).await?;
+    if let Err(Error::Refused(no)) = &reply {
+        if no.reason().as_deref() == Some("key_reused") {
+            return Err(Failure::refused(KEY_REUSED));
+        }
+        own.give_back()?;
+    }
+    Ok(reply?)
 }
 
 fn warn_of_new_run(task: &ShowReply) {

@@ -1,6 +1,6 @@
 //! `queue steps` for people: the steps of a task as a tree, and then its transcript.
 //!
-//! With `--all` it lists every record under its exact name, which `queue retry --from` takes.
+//! With `--all` it lists every record under its exact name. `queue retry` takes each name that either list has.
 
 use super::runs::{CELL_MAX, text, took, used};
 use super::transcript;
@@ -9,7 +9,8 @@ use crate::cli::common::pages;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
 use crate::cli::show::{self, brief_text};
-use std::collections::{HashMap, HashSet};
+use serde_json::Value;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::io::Write;
 use synod_client::Space;
 use synod_client::verbs::queue::{ShowReply, Steps, StepsReply, StepsStep};
@@ -99,6 +100,79 @@ fn label(name: &str, occurrence: u64) -> String {
     brief_text(name, CELL_MAX) + &if occurrence > 1 { format!(" ({occurrence})") } else { String::new() }
 }
 
+fn short_label(step: &StepsStep) -> String {
+    label(step.title.as_ref().unwrap_or(&step.name), step.occurrence)
+}
+
+fn exact_label(step: &StepsStep) -> String {
+    let inside = step.inside.as_deref().map(|path| show::harmless(path) + "/").unwrap_or_default();
+    inside + &show::harmless(&step.name) + &label("", step.occurrence)
+}
+
+/// Replaces the listed names in the fields of `queue.retry` with paths, which the node takes.
+pub async fn with_paths(space: &Space, body: String) -> Result<String, Failure> {
+    let mut fields: Value = serde_json::from_str(&body).unwrap_or_default();
+    let names_steps = fields["from"].is_string() || fields["again"][0].is_string();
+    let Some([task]) = fields["tasks"].as_array().map(Vec::as_slice).filter(|_| names_steps) else {
+        return Ok(body);
+    };
+    let mut query = Steps {
+        task: task.as_u64().unwrap_or(0),
+        all: true,
+        brief: true,
+        limit: Some(PAGE),
+        ..Default::default()
+    };
+    let mut steps = Vec::new();
+    loop {
+        let page = space.send(&query).await?;
+        steps.extend(page.steps);
+        query.after = page.next;
+        if query.after.is_none() {
+            break;
+        }
+    }
+    let lines = tree(&steps.iter().collect::<Vec<_>>());
+    for (_, value) in
+        fields.as_object_mut().into_iter().flatten().filter(|it| it.0 == "from" || it.0 == "again")
+    {
+        let names = match value {
+            Value::Array(names) => &mut names[..],
+            one => std::slice::from_mut(one),
+        };
+        for name in names {
+            *name = path_for(&lines, name.as_str().unwrap_or_default())?.into();
+        }
+    }
+    Ok(fields.to_string())
+}
+
+/// The path of the one step that is listed under this name. An exact name goes before a short one.
+fn path_for(lines: &[(usize, Line<'_>)], name: &str) -> Result<String, Failure> {
+    let (mut exact, mut short) = (BTreeSet::new(), BTreeSet::new());
+    for (_, line) in lines {
+        let (path, label, is_exact) = match line {
+            Line::Step(step) => (path_of(step), short_label(step), exact_label(step) == name),
+            Line::Unfinished(path) => {
+                ((*path).to_owned(), label_of_path(path), *path == synod_core::steps::path(None, name, 1))
+            }
+        };
+        if is_exact || path == name {
+            exact.insert(path);
+        } else if label == name.trim_start_matches("· ") {
+            short.insert(path);
+        }
+    }
+    let mut paths = Vec::from_iter(if exact.is_empty() { short } else { exact });
+    match paths.len() {
+        0 | 1 => Ok(paths.pop().unwrap_or_else(|| name.to_owned())),
+        _ => Err(Failure::usage(format!(
+            "several steps are listed as `{name}`; name one by its path: {}",
+            show::harmless(&show::some(&paths, 10, ", "))
+        ))),
+    }
+}
+
 /// The title of the step at the end of a path.
 fn label_of_path(path: &str) -> String {
     let (name, occurrence) =
@@ -144,14 +218,10 @@ fn table(page: &StepsReply, is_exact: bool, previews: &HashMap<&str, String>, pa
         let indent = "· ".repeat(depth.min(20));
         match line {
             Line::Step(step) if is_exact => {
-                let inside =
-                    step.inside.as_deref().map(|path| show::harmless(path) + "/").unwrap_or_default();
-                let nth = label("", step.occurrence);
-                table.row(cells(inside + &show::harmless(&step.name) + &nth, step, None));
+                table.row(cells(exact_label(step), step, None));
             }
             Line::Step(step) => {
-                let name = label(step.title.as_ref().unwrap_or(&step.name), step.occurrence);
-                table.row(cells(indent + &name, step, previews.get(&*path_of(step))));
+                table.row(cells(indent + &short_label(step), step, previews.get(&*path_of(step))));
             }
             Line::Unfinished(path) => {
                 table.row([&*(indent + &label_of_path(path)), "step", "not ended", "", "", ""])

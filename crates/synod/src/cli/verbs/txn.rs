@@ -12,6 +12,7 @@ use crate::cli::{grammar, show};
 use clap::{ArgMatches, Command};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
+use synod_client::Space;
 use synod_client::verbs::space::TxnReply;
 use synod_core::catalogue;
 
@@ -35,7 +36,10 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     }
     let (names, body) = commands(&input::text(file)?)?;
     let space = super::own_task::space(place, "space.txn", matches).await?;
-    let answer = space.send_txn(&body, matches.word(grammar::KEY)).await?;
+    let send = async |space: &Space, key: Option<&str>| {
+        Ok(space.send_txn(&body, key.or(matches.word(grammar::KEY))).await)
+    };
+    let answer = super::own_task::send(place, &space, ("space.txn", &body), matches, send).await?;
     let reply: TxnReply = parse(&answer).unwrap_or_default();
     let (paint, mut out) = (Paint::stdout(), String::new());
     for (name, one) in names.iter().zip(&reply.replies) {

@@ -49,7 +49,7 @@ pub async fn send_body(
     if spec.name() == "queue.steps" && !place.json {
         return steps::run(&space, pages::parse(&body)?, at.as_deref()).await;
     }
-    let call = guarded(&space, spec, matches)?;
+    let body = if spec.name() == "queue.retry" { steps::with_paths(&space, body).await? } else { body };
     let claim: Option<Claim> = if spec.name() == "queue.claim" { pages::parse(&body).ok() } else { None };
     if let Some(claim) = &claim {
         note_missing_queue(&space, claim).await;
@@ -60,7 +60,10 @@ pub async fn send_body(
     let purge: Option<Purge> =
         if spec.name() == "queue.purge" && !place.json { pages::parse(&body).ok() } else { None };
     let unchanged = (spec.name() == "space.set" && !place.json).then(|| unchanged_by(&body)).flatten();
-    let mut text = call.at(at.as_deref()).body(body).send().await?;
+    let send = async |space: &Space, key: Option<&str>| {
+        Ok(guarded(space, spec, matches)?.key(key).at(at.as_deref()).body(&*body).send().await)
+    };
+    let mut text = own_task::send(place, &space, (&spec.name(), &body), matches, send).await?;
     // The node sees only a small number, and asks whether dollars were meant.
     if spec.name() == "fleet.budget"
         && !place.json

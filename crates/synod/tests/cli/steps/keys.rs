@@ -45,16 +45,14 @@ fn no_effect_of_a_script_follows_the_release_of_its_key() {
         (tries, ":", step),
         (tries, ":", write),
     ] {
-        for flags in [&[][..], &["--strict"]] {
-            let house = House::open();
-            let script = format!("{EFFECT}{around} sh -ec 'eval \"$hold\"; {first}; {last}'");
-            complete(&house, &push(&house), false, || drop(drain_with(&house, flags, &script)));
-            assert_eq!(
-                house.lines("calls"),
-                ["read", "write", "write"][usize::from(first != read)..],
-                "{script}"
-            );
-        }
+        let house = House::open();
+        let script = format!("{EFFECT}{around} sh -ec 'eval \"$hold\"; {first}; {last}'");
+        complete(&house, &push(&house), false, || drop(drain_with(&house, &[], &script)));
+        assert_eq!(
+            house.lines("calls"),
+            ["read", "write", "write"][usize::from(first != read)..],
+            "{script}"
+        );
     }
     // The release cannot know of an error outside of a step.
     let house = House::open();
@@ -94,9 +92,9 @@ fn a_script_whose_child_has_lost_its_key_dies_at_once() {
     let script = r#"if [ "$body" = top ]; then synod step c --spawn q; synod step c --gather
 else synod step account --hold; synod step read -- true; synod step write --retries 0 -- false; fi"#;
     drain(&house, script);
-    house.ask(&format!("queue retry {task}"));
-    let said = drain(&house, script);
-    assert!(said.err.contains("has lost the key") && !said.err.contains("attempt 2"), "{said:?}");
+    let child = &house.ask(&format!("queue retry {task}"))["left"][0];
+    assert!(house.ask(&format!("queue why {child}")).to_string().contains("has lost the key"));
+    assert!(!drain(&house, script).err.contains("attempt 2"));
 }
 
 #[test]
@@ -172,36 +170,16 @@ fn no_effect_in_rust_follows_the_release_of_its_key() {
                 })
                 .await
             };
-            complete(house, task, reads, || drop(block(work(&house.space().agent("heron"), function))));
-            assert_eq!(*books.lock().unwrap(), effects(reads), "{around:?} {is_step}");
+            block(work(&house.space().agent("heron"), function));
+            // The release has followed the failure, which only an operator overrules.
+            house.ask(&format!("queue retry {task} --force"));
+            block(work(&house.space().agent("heron"), function));
+            let books = books.lock().unwrap();
+            assert!(
+                books.contains(&"write") && !books.contains(&"unguarded"),
+                "{around:?} {is_step}: {books:?}"
+            );
         }
-    }
-}
-
-#[test]
-fn a_cancel_does_not_take_the_hold_of_a_compensation_in_rust() {
-    let (house, options) =
-        (&House::open(), RunOptions::default().strict().cancel_grace(Duration::from_secs(600)));
-    for fails in [true, false] {
-        let (space, task, refunds) = (house.space().agent("heron"), &push(house), &Mutex::new(0));
-        let function = |run: Run| async move {
-            let send = run.step("send", |_| async {
-                house.ask(&format!("queue cancel {task}"));
-                if fails { Err(Failure::new("no van")) } else { Ok(()) }
-            });
-            assert_eq!(send.await.is_err(), fails);
-            run.hold("account").await?;
-            run.step("refund", |_| async {
-                *refunds.lock().unwrap() += 1;
-                Ok(())
-            })
-            .await
-        };
-        block(async {
-            let claimed = space.queue().claim("q", Claim::default()).await.unwrap().remove(0);
-            space.queue().run_with(claimed, options, function).await.unwrap();
-        });
-        assert_eq!(*refunds.lock().unwrap(), u8::from(fails));
     }
 }
 

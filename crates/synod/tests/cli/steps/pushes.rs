@@ -39,7 +39,7 @@ fn a_push_joins_the_run_although_its_agent_holds_another_task() {
             echo '[{"queue.push":{"queue":"letters","body":1.10}}]' | synod txn -
             synod step others -- sh -ec '
                 synod queue push unrelated --as magpie --request-key $SYNOD_STEP_KEY
-                synod queue push unrelated --space elsewhere --request-key $SYNOD_STEP_KEY'"#;
+                synod queue push unrelated --space elsewhere --as magpie --request-key $SYNOD_STEP_KEY'"#;
         let said = drain(&house, script);
         assert_eq!(house.ask(&format!("queue show {task}"))["state"], "done", "{said:?}");
         let show = |it: &Value| house.run(&["queue", "show", &it["task"].to_string(), "--json"]).out;
@@ -97,13 +97,7 @@ fn every_command_with_the_key_of_a_step_is_used_once_or_names_the_risk() {
     let in_table = "dht increment sums n --request-key $SYNOD_STEP_KEY";
     let elsewhere = "kv increment n --space elsewhere --request-key $SYNOD_STEP_KEY";
     let own_key = "kv increment n --request-key invoice-17";
-    for (command, flags, is_refused) in [
-        (in_table, &[][..], true),
-        (elsewhere, &["--strict"], true),
-        (elsewhere, &[], false),
-        (own_key, &["--strict"], true),
-        (own_key, &[], false),
-    ] {
+    for command in [in_table, elsewhere, own_key] {
         let house = House::open();
         house.ask("dht create sums");
         push(&house);
@@ -111,8 +105,8 @@ fn every_command_with_the_key_of_a_step_is_used_once_or_names_the_risk() {
         let script = format!(
             "synod step send -- sh -c '{send} 2> said; echo $? > exits; {send} --as sums 2>> said; echo $? >> exits'"
         );
-        drain_with(&house, flags, &script);
-        assert_eq!(house.lines("exits"), [if is_refused { "2" } else { "0" }, "0"], "{command}");
+        drain_with(&house, &[], &script);
+        assert_eq!(house.lines("exits"), ["2", "0"], "{command}");
         assert_eq!(
             house.lines("said").concat().matches("another worker would repeat").count(),
             1,

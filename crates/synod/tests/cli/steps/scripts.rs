@@ -34,7 +34,7 @@ fn a_replay_takes_the_way_of_the_first_run() {
     ] {
         let house = House::open();
         let task = push(&house);
-        let said = drain_with(&house, &["--strict"], &format!("{script}{REPLAY}"));
+        let said = drain(&house, &format!("{script}{REPLAY}"));
         assert_eq!((&*state(&house, &task).0, &*house.lines("calls").join(" ")), ("done", calls), "{said:?}");
     }
 }
@@ -47,18 +47,13 @@ fn a_corrected_script_does_not_go_on_after_its_refund() {
     let book = r#"synod step book -- sh -c "$model" book"#;
     let piped = format!("{{ echo begun; until [ -s read ]; do :; done; {book}; }} | cat > read");
     for rest in [book, &piped, "synod step book --spawn other", "true"] {
-        for flags in [&["--strict"][..], &[]] {
-            let house = House::open();
-            let task = push(&house);
-            drain_with(&house, flags, &format!("{saga}{rest}"));
-            let why = house.ask(&format!("queue why {task}")).to_string();
-            assert!(why.contains("without the recorded step `refund`"), "{rest}: {why}");
-            let (state, calls) = (state(&house, &task).0, house.lines("calls").join(" "));
-            match flags {
-                [] => assert_eq!(state, "done", "{rest}"),
-                _ => assert_eq!((&*state, &*calls), ("dead", "charge refund"), "{rest}"),
-            }
-        }
+        let house = House::open();
+        let task = push(&house);
+        drain_with(&house, &[], &format!("{saga}{rest}"));
+        let why = house.ask(&format!("queue why {task}")).to_string();
+        assert!(why.contains("without the recorded step `refund`"), "{rest}: {why}");
+        let (state, calls) = (state(&house, &task).0, house.lines("calls").join(" "));
+        assert_eq!((&*state, &*calls), ("dead", "charge refund"), "{rest}");
     }
 }
 
@@ -71,7 +66,7 @@ fn a_background_step_is_recorded_although_its_script_has_failed() {
 (synod step b -- sh -c "$model; echo > begun; $late" b; synod step c -- sh -c "$model" c) &
 [ $SYNOD_ATTEMPT = 1 ] && cat begun || wait
 synod step a -- sh -c "$model; [ \$SYNOD_ATTEMPT = 2 ]" a"#;
-    let said = drain_with(&house, &["--strict"], script);
+    let said = drain(&house, script);
     assert_eq!((&*state(&house, &task).0, &*house.lines("calls").join(" ")), ("done", "b a c a"), "{said:?}");
 }
 
@@ -82,16 +77,16 @@ synod step kid --spawn q --body kid; synod step kid --gather"#;
     for (script, attempts, flags) in [
         ("synod step a --retries 0 -- test -f mended", 1, ""),
         ("synod step outer -- synod step a --retries 0 -- test -f mended", 1, ""),
-        ("synod step a -- test -f mended || { synod step undo -- true; exit 9; }", 2, " --from a"),
+        ("synod step a -- test -f mended || { synod step undo -- true; exit 9; }", 2, " --from a --force"),
         (child, 1, ""),
     ] {
         let house = House::open();
         let task = push(&house);
-        drain_with(&house, &["--strict"], script);
+        drain(&house, script);
         assert_eq!(state(&house, &task), ("dead".into(), attempts), "{script}");
         std::fs::write(house.path().join("mended"), "").unwrap();
         house.ask(&format!("queue retry {task}{flags}"));
-        drain_with(&house, &["--strict"], script);
+        drain(&house, script);
         assert_eq!(state(&house, &task).0, "done", "{script}");
     }
 }
@@ -118,7 +113,7 @@ fn mistakes_are_named() {
     ] {
         let house = House::open();
         let task = push(&house);
-        let said = drain_with(&house, &["--strict", "--fatal-on", "2"], script);
+        let said = drain_with(&house, &["--fatal-on", "2"], script);
         assert!(said.err.contains(end) && !said.err.contains("refused"), "{said:?}");
         let why = house.ask(&format!("queue why {task}"));
         assert!(why["state"] == end && why.to_string().contains(text), "{why}");
@@ -132,7 +127,7 @@ fn a_timeout_ends_all_that_a_step_has_started() {
     let script = format!(
         "until [ -s id ]; do synod step a --timeout 1s -- synod step inner -- {DEEP} || [ $? = 124 ]; done; synod step b -- true"
     );
-    drain_with(&house, &["--strict"], &script);
+    drain(&house, &script);
     assert_eq!(state(&house, &task).0, "done");
     await_end_of_grandchild(&house);
 }
@@ -167,10 +162,9 @@ fn a_step_waits_for_a_node_without_an_address() {
 fn the_example_of_the_manual_loses_no_update_and_is_drained() {
     let page = std::fs::read_to_string(concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../../docs/reference/interfaces/steps.md"
+        "/../../docs/reference/interfaces/shell-steps.md"
     ));
-    let example =
-        page.as_ref().unwrap().split_once("## In the shell").unwrap().1.split("\n\n").nth(2).unwrap();
+    let example = page.as_ref().unwrap().split("\n\n").nth(3).unwrap();
     let house = House::open();
     std::fs::write(house.path().join("manifest"), "").unwrap();
     std::fs::write(
@@ -179,7 +173,7 @@ fn the_example_of_the_manual_loses_no_update_and_is_drained() {
     )
     .unwrap();
     let tasks = [push(&house), push(&house), push(&house)];
-    let said = drain_with(&house, &["--strict"], example);
+    let said = drain(&house, example);
     assert_eq!(house.lines("manifest"), [tasks.join(" ")], "{said:?}");
 }
 
@@ -260,7 +254,7 @@ fn a_replayed_gather_before_the_first_spawn_stays_empty() {
     let script = r#"[ "$body" = top ] || exec echo 7
 first=$(synod step kid --gather); synod step kid --spawn q --body kid >&2; second=$(synod step kid --gather)
 echo "($first) ($second)""#;
-    let said = drain_with(&house, &["--strict"], script);
+    let said = drain(&house, script);
     assert_eq!(house.ask(&format!("queue show {task}"))["result"], "() (7)", "{said:?}");
 }
 
@@ -272,8 +266,8 @@ fn a_result_from_the_output_of_a_failed_step_is_not_passed_on() {
     let script = r#"bash -o pipefail -c "synod step a -- sh -c '[ -f ok ] && echo 7 || ! touch ok' | synod step b -- cat""#;
     let said = drain(&house, script);
     assert!(said.err.contains("`b` has run on the output of `a`, which has failed"), "{said:?}");
-    assert!(state(&house, &task).0 == "dead" && said.err.contains("has succeeded since"), "{said:?}");
-    house.ask(&format!("queue retry {task} --from b"));
+    assert_eq!(state(&house, &task).0, "dead");
+    house.ask(&format!("queue retry {task}"));
     drain(&house, script);
     assert_eq!(house.ask(&format!("queue show {task}"))["result"], 7);
 }
@@ -290,7 +284,7 @@ fn a_slow_branch_next_to_a_wait_goes_on_or_is_named() {
     ] {
         let house = House::open();
         let task = push(&house);
-        let (said, why) = (drain_with(&house, &["--strict"], &script), house.run(&["why", &task]).out);
+        let (said, why) = (drain(&house, &script), house.run(&["why", &task]).out);
         assert_eq!((&*state(&house, &task).0, why.contains("has run for 30 s")), (end, is_named), "{said:?}");
     }
 }
@@ -344,9 +338,6 @@ fn a_result_from_a_failed_gather_is_not_passed_on() {
     let script = r#"[ "$body" = top ] || exec synod step a --retries 0 -- ls mended
 synod step kid --spawn q --body kid >&2
 bash -o pipefail -c 'synod step kid --gather | synod step sum -- wc -l'"#;
-    drain(&house, script);
-    std::fs::write(house.path().join("mended"), "").unwrap();
-    house.ask(&format!("queue retry {task} --force --keep"));
     let said = drain(&house, script);
-    assert!(state(&house, &task).0 == "dead" && said.err.contains("has succeeded since"), "{said:?}");
+    assert!(state(&house, &task).0 == "dead" && said.err.contains("`sum` has run on the output"), "{said:?}");
 }

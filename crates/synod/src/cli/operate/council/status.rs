@@ -95,7 +95,7 @@ fn verdicts(seen: &Seen) -> Vec<String> {
     if version < FOLD_VERSION && health.reached(|it| it.index) > 0 {
         lines.push(format!("the council uses fold version {version}; once all members have {FOLD_VERSION}, run `synod council propose upgrade`"));
     }
-    if version >= FOLD_VERSION && health.reached(|it| it.ownership.into()) == 0 {
+    if version >= synod_council::versions::ADMINISTERED && health.reached(|it| it.ownership.into()) == 0 {
         lines.push("ownership is off, so any owner can delete the work of the others; `synod space set council_ownership 1` prints the motion".to_owned());
     }
     lines.extend(health.rows.iter().filter_map(|row| {

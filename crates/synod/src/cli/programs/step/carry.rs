@@ -2,7 +2,7 @@
 
 use super::pipes::await_input;
 use super::program::{Program, unread};
-use super::{Branch, Branches, Kind, SUSPENDED, Scope, Step, is_stopped, is_strict, release, variable};
+use super::{Branch, Branches, Kind, SUSPENDED, Scope, Step, is_stopped, release, variable};
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::pages;
@@ -15,9 +15,9 @@ use std::io::{Read, Write};
 use std::os::fd::AsFd;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
-use synod_client::steps;
 use synod_client::verbs::fleet::ReserveReply;
 use synod_client::verbs::queue::{self, EmitChunk, StepsStep, SuspendWait};
+use synod_client::{doubts, steps};
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 /// The exit status after a timeout, as that of `timeout`.
@@ -55,16 +55,19 @@ impl Step<'_> {
         let mut tries = recorded.as_ref().and_then(|it| it.tries).unwrap_or(0);
         let restarts =
             recorded.as_ref().and_then(|it| it.restarts).or(variable("SYNOD_RESTARTS")).unwrap_or(0);
-        let kind = if matches.number("retries").is_some() { Kind::Final } else { Kind::Step };
-        self.check_shift(recorded.as_ref(), input).await?;
-        self.check_loop(&matches.words("cmd"), input, recorded.is_none()).await?;
-        if let Some(recorded) = recorded.filter(|it| !it.reopened) {
-            if !self.check_input(Some(&recorded), input).await? {
-                return Ok(Exit::Status(SUSPENDED));
+        let has_key = !matches.is("no-key");
+        self.check_input(recorded.as_ref(), input).await?;
+        match recorded {
+            None => self.check_doubt(input).await?,
+            Some(recorded) if !recorded.reopened => {
+                if has_key && doubts::is_marked(&recorded) {
+                    self.note_doubt(input, recorded.order)?;
+                }
+                return self.replay(recorded).await;
             }
-            return self.replay(recorded, kind).await;
+            Some(_) => {}
         }
-        super::loops::check_key(&matches.words("cmd"))?;
+        super::doubts::check_key(&matches.words("cmd"))?;
         self.check_keys().await?;
         let usage: Option<Value> = matches
             .word("usage")
@@ -124,34 +127,34 @@ impl Step<'_> {
                 _ => inner.record_timeout(&self.space, task, fence).await?,
             }
             let left = unread();
-            let has_failed_input = status == 0 && self.has_failed_input().await?;
+            if status == 0 {
+                self.check_writer().await?;
+            }
             let (has_read, may_have_read) =
-                (left == Some(0) && (left != given || has_failed_input), left.is_none() || left != given);
+                (left == Some(0) && left != given, left.is_none() || left != given);
             let part = given.zip(left).filter(|(given, left)| given > left).map(|(given, left)| given - left);
-            let all = if has_failed_input { OF_FAILURE } else { "all" };
-            let read = if has_read { Some(all.to_owned()) } else { part.map(|bytes| bytes.to_string()) };
+            let read = if has_read { Some("all".to_owned()) } else { part.map(|bytes| bytes.to_string()) };
             // It has not acted on a failure next to it, unless that step has written its input.
             let parallel =
                 self.scope.failures().into_iter().skip(known).filter(|it| !it.is_replayed && !has_read);
             let record = json!({
                 "task": task, "fence": fence, "name": name, "occurrence": occurrence, "inside": self.inside,
                 "settled": settled, "input": input, "took_ms": began.elapsed().as_millis() as u64,
-                "failed": status != 0, "last": retries.is_some() && !goes_on, "strict": is_strict(),
-                "in_doubt": status != 0 && super::loops::is_in_doubt(&matches.words("cmd"), &printed),
-                "keyed": super::loops::is_keyed(&matches.words("cmd")),
-                "causes": inner.cause(Some(status.into()), false, false).as_slice(),
+                "failed": status != 0, "last": retries.is_some() && !goes_on, "checked": true,
+                "in_doubt": status != 0 && has_key, "keyed": has_key,
+                "causes": inner.cause(Some(status.into()), false).as_slice(),
                 "seen": parallel.map(|it| it.order - 1).min(), "digest": read.map(|count| format!("{READS}{count}")),
                 "retry_ms": goes_on.then(|| backoff_ms * 2u64.saturating_pow(tries as u32).min(PAUSE_MAX)),
             });
-            if status != 0 && !goes_on {
-                self.note_failed_undo().await?;
-            }
             let order = self.record(record, &printed, status).await?;
             if !goes_on {
-                self.note_failure(kind, order.filter(|_| status != 0), status, false)?;
+                self.note_failure(Kind::Step, order.filter(|_| status != 0), status, false)?;
                 self.pass_out(&inner)?;
                 if status != 0 {
                     self.mark_output()?;
+                }
+                if status != 0 && has_key {
+                    self.note_doubt(input, order)?;
                 }
                 return pass_on(&printed, status);
             }
@@ -174,7 +177,7 @@ impl Step<'_> {
         }
         if let Some(path) = branches.killed() {
             branches.list(false).into_iter().for_each(|(id, _)| branches.forget(id));
-            self.depart(format!("`{path:.100}` was killed before its record, so a replay runs it again; limit a step with `--timeout`")).await?;
+            return self.abort(format!("`{path:.100}` was killed before its record, so a replay would run it again; limit a step with `--timeout`")).await;
         }
         self.scope.note_work()?;
         Ok(true)
@@ -225,7 +228,7 @@ impl Step<'_> {
         }
     }
 
-    async fn replay(&self, mut recorded: StepsStep, kind: Kind) -> Result<Exit, Failure> {
+    async fn replay(&self, mut recorded: StepsStep) -> Result<Exit, Failure> {
         if let Some(count) = recorded.digest.as_ref().and_then(|digest| digest.strip_prefix(READS)) {
             if !await_input().await {
                 return Ok(Exit::Status(SUSPENDED));
@@ -251,7 +254,7 @@ impl Step<'_> {
         }
         let (output, status) = (recorded.result["output"].as_str(), recorded.result["status"].as_u64());
         let status = status.unwrap_or(1) as u8;
-        self.note_failure(kind, recorded.order, status, true)?;
+        self.note_failure(Kind::Step, recorded.order, status, true)?;
         self.mark_output()?;
         pass_on(output.unwrap_or_default().as_bytes(), status)
     }
@@ -260,8 +263,9 @@ impl Step<'_> {
         match std::str::from_utf8(printed) {
             _ if status != 0 => {
                 let output = String::from_utf8_lossy(printed);
+                let (message, in_doubt) = (format!("exit status {status}"), record["in_doubt"].clone());
                 record["result"] =
-                    json!({"message": format!("exit status {status}"), "status": status, "output": output});
+                    json!({"message": message, "status": status, "output": output, "in_doubt": in_doubt});
             }
             Ok(text) => record["result"] = text.into(),
             Err(_) => record["result_base64"] = STANDARD.encode(printed).into(),
@@ -298,7 +302,8 @@ impl Step<'_> {
         let mut command = tokio::process::Command::new(&cmd[0]);
         command
             .args(&cmd[1..])
-            .env("SYNOD_STEP_KEY", key)
+            .env_remove("SYNOD_STEP_KEY")
+            .envs((!matches.is("no-key")).then_some(("SYNOD_STEP_KEY", key)))
             .env("SYNOD_STEP", path)
             .env("SYNOD_STEP_TRY", try_name(path, tries))
             .env("SYNOD_STEP_FENCE", fence.to_string())

@@ -68,17 +68,16 @@ impl Step<'_> {
         self.scope.read(&file(io::stdin())?)?.lines().next().map(str::to_owned)
     }
 
-    /// Whether its input has come from a failed step; if so, it warns, or ends a strict task.
-    pub(super) async fn has_failed_input(&self) -> Result<bool, Failure> {
-        let Some(writer) = self.failed_writer() else { return Ok(false) };
-        let name = self.name;
+    /// Ends the task if the input of this step has come from one that has failed.
+    pub(super) async fn check_writer(&self) -> Result<(), Failure> {
+        let (Some(writer), name) = (self.failed_writer(), self.name) else { return Ok(()) };
         let text = format!(
             "`{name:.60}` has run on the output of `{writer:.60}`, which has failed; pass the output in a variable"
         );
-        self.depart(text).await.map(|()| true)
+        self.abort(text).await
     }
 
-    /// Ends the task if the replay of such a step has got other input.
+    /// Ends the task if release 0.4 has recorded such a step, and its replay has got other input.
     pub(super) async fn check_failed_input(&self) -> Result<(), Failure> {
         if self.failed_writer().is_some() {
             return Ok(());

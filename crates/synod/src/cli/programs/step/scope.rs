@@ -23,9 +23,8 @@ pub const ABORTED: &str = "aborted";
 /// What has failed.
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub enum Kind {
+    /// A step or a child.
     Step,
-    /// A child, or the last try of a step with retries. Only an operator repeats these.
-    Final,
     /// The wait for a key.
     Hold,
 }
@@ -72,7 +71,12 @@ impl Scope {
     }
 
     pub fn remove(&self, name: &str) {
-        self.0.iter().for_each(|folder| drop(fs::remove_file(folder.join(name))));
+        self.take(name);
+    }
+
+    /// Removes a file, and returns whether this process has done so.
+    pub fn take(&self, name: &str) -> bool {
+        self.0.as_ref().is_some_and(|folder| fs::remove_file(folder.join(name)).is_ok())
     }
 
     pub fn read(&self, name: &str) -> Option<String> {
@@ -112,10 +116,10 @@ impl Scope {
 
     /// The failure that has ended a program with this status: the last one, if no call came after it.
     ///
-    /// A repeated attempt that has only replayed would always end so. If its last failure is never reopened, that counts too.
-    pub fn cause(&self, status: Option<i32>, is_repeated: bool, is_strict: bool) -> Option<u64> {
+    /// A repeated attempt that has only replayed would always end so, and then its last failure counts too.
+    pub fn cause(&self, status: Option<i32>, is_repeated: bool) -> Option<u64> {
         let last = self.failures().pop().filter(|last| last.kind != Kind::Hold)?;
-        let is_stuck = is_repeated && self.read(WORKED).is_none() && (is_strict || last.kind == Kind::Final);
+        let is_stuck = is_repeated && self.read(WORKED).is_none();
         (status? == i32::from(last.status) && self.is_failing() || is_stuck).then_some(last.order)
     }
 

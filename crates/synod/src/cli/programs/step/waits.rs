@@ -235,7 +235,7 @@ impl Step<'_> {
             if inside.is_some() && all.iter().any(is_outer) {
                 let text =
                     "inside of a step, `--gather` sees only the children of that step; gather before it";
-                self.depart(format!("`{:.60}` was not gathered: {text}", self.name)).await?;
+                self.abort(format!("`{:.60}` was not gathered: {text}", self.name)).await?;
             }
             if self.scope.is_kept() {
                 let (occurrence, seen) = (Some(occurrence), Some(0));
@@ -262,7 +262,7 @@ impl Step<'_> {
             .filter(|step| step.ended.is_some() && step.state != "done")
             .min_by_key(|step| step.ended);
         if let Some(StepsStep { child: Some(child), state, order, .. }) = failed {
-            self.note_failure(Kind::Final, *order, 1, true)?;
+            self.note_failure(Kind::Step, *order, 1, true)?;
             self.mark_output()?;
             return Err(Failure::refused(format!("the child {child} is {state}; see: synod why {child}")));
         }

@@ -136,8 +136,6 @@ pub struct Piece {
     /// Whether the program gets a list of inputs, and whether each line of its output is an output of its own.
     has_several: bool,
     fans_out: bool,
-    /// Whether its failure reopens no step that the program has acted on.
-    pub is_strict: bool,
     /// The `$SYNOD_STEPS` of its program.
     pub steps: Option<std::path::PathBuf>,
     /// The whole grant, for the program's environment and input.
@@ -261,17 +259,7 @@ impl Source {
 
 impl Piece {
     fn new(kind: &'static Kind, (number, fence, attempt): (u64, u64, u64), grant: Value) -> Piece {
-        Piece {
-            kind,
-            number,
-            fence,
-            attempt,
-            has_several: false,
-            fans_out: false,
-            is_strict: false,
-            steps: None,
-            grant,
-        }
+        Piece { kind, number, fence, attempt, has_several: false, fans_out: false, steps: None, grant }
     }
 
     fn task(grant: Value) -> Result<Piece, Error> {
@@ -388,14 +376,12 @@ impl Renewed {
         end
     }
 
-    /// Reports the output of a program that has ended well, unless it is strict and has skipped a record.
+    /// Reports the output of a program that has ended well, unless it has skipped a record.
     async fn succeed(&self, printed: &[u8]) -> End {
-        let warning = match (self.departure().await, &self.piece.steps) {
-            (Some(why), _) if self.piece.is_strict => return ("failed", self.fail(why, true).await),
-            (None, Some(steps)) => lost_answer(&self.agent, self.piece.number, &Scope::top(steps)).await,
-            (why, _) => why,
-        };
-        if let Some(warning) = warning {
+        if let Some(why) = self.departure().await {
+            return ("failed", self.fail(why, true).await);
+        }
+        if let Some(warning) = self.piece.steps.as_ref().and_then(|steps| lost_answer(&Scope::top(steps))) {
             drop(self.say("annotate", &format!(",\"warning\":{}", Value::from(warning))).await);
         }
         match self.finish(printed).await {
@@ -408,8 +394,8 @@ impl Renewed {
     }
 
     async fn departure(&self) -> Option<String> {
-        let (scope, Piece { number, is_strict, .. }) = (Scope::top(self.piece.steps.as_ref()?), &self.piece);
-        Expected::read(&self.agent, *number, scope, *is_strict).await.ok()?.departure("ended")
+        let scope = Scope::top(self.piece.steps.as_ref()?);
+        Expected::read(&self.agent, self.piece.number, scope).await.ok()?.departure("ended")
     }
 
     /// Waits until the lease is lost, and returns why.
@@ -466,10 +452,10 @@ impl Renewed {
 
     /// The recorded failure that has ended the program.
     async fn cause(&self, status: Option<i32>) -> Option<u64> {
-        let (scope, Piece { number, fence, attempt, is_strict, .. }) =
+        let (scope, Piece { number, fence, attempt, .. }) =
             (Scope::top(self.piece.steps.as_ref()?), &self.piece);
         scope.record_timeout(&self.agent, *number, *fence).await.ok()?;
-        scope.cause(status, *attempt > 1, *is_strict)
+        scope.cause(status, *attempt > 1)
     }
 
     async fn fail_with(
@@ -480,9 +466,10 @@ impl Renewed {
     ) -> Result<(String, String), Error> {
         let causes = cause.map(|order| format!(",\"causes\":[{order}]")).unwrap_or_default();
         let fatal = if fatal && self.piece.kind.returns { ",\"fatal\":true" } else { "" };
-        let strict = if self.piece.is_strict { ",\"strict\":true" } else { "" };
-        let reply =
-            self.say("fail", &format!(",\"reason\":{}{fatal}{strict}{causes}", Value::from(&*why))).await?;
+        let reply = self.say("fail", &format!(",\"reason\":{}{fatal}{causes}", Value::from(&*why))).await?;
+        let is_final = cause.is_some() && reply["state"] == "dead";
+        let remedy = if is_final { self.agent.remedy(self.piece.number).await } else { None };
+        let why = remedy.map_or(why.clone(), |remedy| format!("{why}; {remedy}"));
         Ok((reply["state"].as_str().unwrap_or_default().to_owned(), why))
     }
 

@@ -2,7 +2,6 @@
 
 use super::*;
 use std::collections::btree_map::Entry;
-use synod_client::steps::REFUND;
 
 /// How far above a task its unique key may be.
 const GENERATIONS_MAX: usize = 200;
@@ -20,7 +19,7 @@ impl Search<'_> {
     /// The failed task, this one or one that has led to it, and the later one with the same key.
     async fn double(&mut self, mut task: u64) -> Result<Option<(u64, u64)>, Failure> {
         for _ in 0..GENERATIONS_MAX {
-            let Found { parent, unique } = self.task(task).await?;
+            let Found { parent, unique, .. } = self.task(task).await?;
             if let Some((queue, key)) = unique
                 && let Some(&later) = self.newest(queue).await?.get(&key).filter(|later| **later > task)
             {
@@ -56,7 +55,7 @@ impl Search<'_> {
     }
 }
 
-/// Takes them out with all that they have led to, except for refunds: the new run does that work again.
+/// Takes them out with all that they have led to, except through shielded steps: the new run does that work again.
 pub async fn take_out_doubles(
     space: &synod_client::Space,
     matches: &ArgMatches,
@@ -65,12 +64,13 @@ pub async fn take_out_doubles(
 ) -> Result<(), Failure> {
     let label = matches.word("label");
     let mut search = Search { space, label, tasks: found.clone(), newest: BTreeMap::new() };
+    let shielded = find(space, matches, [json!({"state": "dead", "compensations": true})]).await?;
     for task in found.keys().copied().collect::<Vec<_>>() {
         let key = match search.double(task).await? {
             Some((first, later)) if first == task => {
                 format!("task {later} was pushed later with the same unique key")
             }
-            Some((first, later)) if !why(space, task).await?.contains(REFUND) => {
+            Some((first, later)) if !shielded.contains_key(&task) => {
                 format!("task {later} was pushed later with the same unique key as task {first}, above it")
             }
             _ => continue,
