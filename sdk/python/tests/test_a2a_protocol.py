@@ -179,7 +179,7 @@ def test_a_call_survives_the_death_of_worker_and_node(tmp_path: Path) -> None:
                 seen.extend(events)
         assert (text(seen), state(seen[-1]["statusUpdate"])) == ("one two three: a patch", "COMPLETED")
         assert [(it.task, it.state) for it in client.queue.list().tasks] == [(int(task["id"]), "done")]
-        assert client.kv.get("paid").value == 3, "only the step that was running is repeated"
+        assert client.kv.get("paid").value == 2, "the step that was running is repeated with its key"
     finally:
         node.kill()
 

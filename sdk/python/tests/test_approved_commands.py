@@ -47,7 +47,7 @@ def test_a_compensation_can_be_approved(client: Client) -> None:
         try:
             task.receive("never")
         except synod.TaskCancelled:
-            pay(task)
+            task.with_options(shielded=True).step("refund", lambda: task.client.kv.increment("paid").value)
             raise
 
     client.fleet.protect("kv")

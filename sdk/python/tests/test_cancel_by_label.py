@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import time
 from contextlib import suppress
 from typing import Any
 
@@ -23,42 +22,21 @@ def cancel(client: Client, *words: str, label: str = "order=1") -> Any:
 
 
 def push(task: Task[Any], queue: str, *labels: str) -> None:
-    task.step(queue, lambda: task.client.with_options(key=task.step_key).queue.push(queue, labels=labels).task)
+    steps = task.with_options(shielded=queue == "refunds")
+    steps.step(queue, lambda: task.client.queue.push(queue, labels=labels).task)
 
 
 def states(client: Client, queue: str) -> list[str]:
     return [task.state for task in client.queue.list(queue=queue)]
 
 
-def tick(task: Task[Any]) -> None:
-    """The node orders pushes and steps by their milliseconds."""
-    task.step("tick", time.sleep, 0.002)
-
-
-@pytest.mark.parametrize("trouble", ["cancel", "failure", "timeout", "own"])
-@pytest.mark.parametrize("steps", [0, 12])
-def test_a_pushed_refund_and_its_follow_up_are_left(client: Client, trouble: str, steps: int) -> None:
+def test_a_pushed_refund_and_its_follow_up_are_left(client: Client) -> None:
     def order(task: Task[Any]) -> None:
         push(task, "letters")
-        tick(task)
-        try:
-            if trouble == "failure":
-                task.step("send", fail)
-            if task.receive("decision", timeout=0 if trouble == "timeout" else None) == "withdrawn":
-                raise FatalError("withdrawn")
-        except (OSError, TaskCancelled, FatalError):
-            for _ in range(1 + steps):
-                tick(task)
-            push(task, "refunds", "kind=refund")
-            if steps or trouble == "own":
-                raise
+        push(task, "refunds", "kind=refund")
 
-    top = client.queue.push("work", labels=["order=1"], attempts_max=1).task
-    with working(client, order, **SAGA):
-        if trouble in ("cancel", "own"):
-            happens(client, "suspended", top)
-            client.queue.cancel([top]) if trouble == "cancel" else client.queue.signal(top, "decision", "withdrawn")
-        ended(client, top)
+    with working(client, order):
+        ended(client, client.queue.push("work", labels=["order=1"]).task)
     refund = client.queue.list(queue="refunds").tasks[0].task
     assert cancel(client)["left"] == [refund]
     assert (states(client, "letters"), states(client, "refunds")) == (["cancelled"], ["ready"])
@@ -66,32 +44,8 @@ def test_a_pushed_refund_and_its_follow_up_are_left(client: Client, trouble: str
     with working(client, lambda task: task.client.queue.push("receipts").task, "refunds"):
         receipt = ended(client, refund).result
     assert cancel(client)["left"] == [receipt]
-    assert f"left {receipt} running" in run(client, "queue", "cancel", "--label", "order=1").stdout
+    assert f"left {receipt}, which" in run(client, "queue", "cancel", "--label", "order=1").stdout
     assert cancel(client, label="kind=refund") == {"tasks": [receipt]}
-
-
-def test_a_refund_outlasts_the_records_of_its_saga(client: Client) -> None:
-    faults = [fail]
-
-    def order(task: Task[Any]) -> None:
-        task.step("debit", time.sleep, 0.002)
-        try:
-            task.step("send", lambda: faults and faults.pop()())
-        except OSError:
-            push(task, "refunds")
-            tick(task)
-            raise
-        push(task, "letters")
-        tick(task)
-        task.receive("delivered")
-
-    top = client.queue.push("work", labels=["order=1"]).task
-    with working(client, order, **SAGA):
-        ended(client, top)
-        run(client, "queue", "retry", top, "--from", "debit", "--force").check_returncode()
-        happens(client, "suspended", top)
-    cancel(client)
-    assert (states(client, "letters"), states(client, "refunds")) == (["cancelled"], ["ready"])
 
 
 def test_a_second_cancel_does_not_reach_the_child_of_a_compensation(client: Client) -> None:
@@ -99,7 +53,7 @@ def test_a_second_cancel_does_not_reach_the_child_of_a_compensation(client: Clie
         try:
             task.receive("delivered")
         except TaskCancelled:
-            task.gather([task.spawn("refunds")])
+            task.gather([task.with_options(shielded=True).spawn("refunds")])
             raise
 
     top = client.queue.push("work", labels=["order=1"]).task
@@ -142,10 +96,9 @@ def test_a_dead_saga_is_named_and_compensates_at_its_retry(client: Client, words
 def test_a_retry_keeps_delays_and_skips_the_follow_ups_of_a_compensated_saga(client: Client) -> None:
     def order(task: Task[Any]) -> None:
         push(task, "letters")
-        tick(task)
         with suppress(TaskCancelled):
             task.receive("delivered")
-        task.step("refund", lambda: None)
+        task.with_options(shielded=True).step("refund", lambda: None)
 
     top = client.queue.push("work", labels=["order=1"]).task
     later = client.queue.push("balance", labels=["order=1"], delay_ms=3_600_000).task
@@ -154,7 +107,7 @@ def test_a_retry_keeps_delays_and_skips_the_follow_ups_of_a_compensated_saga(cli
         happens(client, "suspended", top)
         cancel(client)
         ended(client, top)
-    assert "ended without it" in run(client, "queue", "retry", "--label", "order=1", "--state", "cancelled").stderr
+    assert "gone on without it" in run(client, "queue", "retry", "--label", "order=1", "--state", "cancelled").stderr
     assert (states(client, "letters"), states(client, "balance")) == (["cancelled"], ["waiting"])
     assert client.queue.show(later).at == due
 
@@ -177,7 +130,6 @@ def test_a_shielded_child_is_left_to_its_saga(client: Client, words: list[str]) 
 def test_ordinary_children_and_pushes_are_cancelled(client: Client) -> None:
     def batch(task: Task[Any]) -> None:
         push(task, "letters")
-        tick(task)
         task.gather([task.spawn("parts")])
 
     top = client.queue.push("work", labels=["order=1"]).task
@@ -188,70 +140,32 @@ def test_ordinary_children_and_pushes_are_cancelled(client: Client) -> None:
     assert states(client, "letters") + states(client, "parts") == ["cancelled"] * 2
 
 
-@pytest.mark.parametrize("fails", [False, True])
-def test_the_follow_up_of_a_finish_is_cancelled_unless_it_may_be_a_refund(client: Client, fails: bool) -> None:
+def test_the_follow_up_of_a_finish_is_cancelled_with_its_task(client: Client) -> None:
     def order(task: Task[Any]) -> None:
-        with suppress(OSError):
-            task.step("send", fail if fails else list)
+        task.step("send", list)
         cancel(client)
         with task.client.txn() as txn:
-            txn.queue.push("refunds")
+            txn.queue.push("letters")
             txn.queue.finish(task.id, task.fence)
 
     with working(client, order, **SAGA):
         ended(client, top := client.queue.push("work", labels=["order=1"]).task)
-    assert states(client, "refunds") == ["ready" if fails else "cancelled"]
-    assert ("was cancelled with it" in str(client.queue.why(top).because)) != fails
+    assert states(client, "letters") == ["cancelled"]
+    assert "was cancelled with it" in str(client.queue.why(top).because)
 
 
-def test_a_refund_that_has_failed_is_not_forgotten(client: Client) -> None:
-    def order(task: Task[Any]) -> None:
-        task.step("price", list)
-        try:
-            task.receive("delivered")
-        except TaskCancelled:
-            push(task, "refunds")
-            task.with_options(retries=0).step("unbook", fail)
-
-    top = client.queue.push("work", labels=["order=1"], attempts_max=1).task
-    with working(client, order, **SAGA):
-        happens(client, "suspended", top)
-        cancel(client)
-        assert ended(client, top).state == "dead"
-    assert "yet to compensate" in run(client, "queue", "retry", top, "--again", "price", "--keep").stderr
-    refund = client.queue.claim("refunds").tasks[0]
-    client.queue.fail(refund.task, refund.fence, reason="declined", fatal=True)
-    assert f"pushed task {refund.task}, which is dead" in str(client.queue.why(top).because)
-
-
-def test_a_wait_inside_of_a_compensation_does_not_hide_its_refund(client: Client) -> None:
+def test_a_retry_skips_a_run_that_was_pushed_again_but_not_its_refund(client: Client) -> None:
     def order(task: Task[Any]) -> None:
         push(task, "refunds")
-        tick(task)
-        task.with_options(shielded=True).step("fetch", lambda: task.gather([task.spawn("vans")]))
+        raise FatalError("sold out")
 
-    top = client.queue.push("work", labels=["order=1"]).task
-    with working(client, order, **SAGA):
-        happens(client, "suspended", top)
-        cancel(client)
-    assert states(client, "refunds") == ["ready"]
-
-
-def test_dead_sagas_are_named_by_what_their_records_tell(client: Client) -> None:
-    def order(task: Task[Any]) -> None:
-        once = task.with_options(retries=0)
-        try:
-            if task.body == "settled":
-                raise FatalError("faulty")
-            once.step("send", fail)
-        except (OSError, FatalError):
-            once.step("refund", list if task.body == "settled" else fail)
-            raise
-
-    settled, owed = (client.queue.push("work", it, labels=["order=1"]).task for it in ("settled", "owed"))
-    with working(client, order, **SAGA):
-        assert [ended(client, task).state for task in (settled, owed)] == ["dead", "dead"]
-    assert cancel(client) == {"tasks": [], "dead": [owed], "unknown": [settled]}
+    with working(client, order), working(client, lambda _: fail(), "refunds"):
+        client.space.set("attempts_max", 1)
+        ended(client, first := client.queue.push("work", unique="order", labels=["order=1"]).task)
+        ended(client, client.queue.list(queue="refunds").tasks[0].task)
+    client.queue.push("work", unique="order", labels=["order=1"])
+    assert "with the same unique key" in run(client, "queue", "retry", "--label", "order=1").stderr
+    assert (client.queue.show(first).state, states(client, "refunds")) == ("dead", ["ready"])
 
 
 def test_a_schedule_with_the_label_is_named(client: Client) -> None:

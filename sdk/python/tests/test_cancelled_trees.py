@@ -37,7 +37,7 @@ def test_a_parent_compensates_after_its_children(client: Client, form: Form, awa
             await wait(task.gather(children if awaits == "children" else []))
             await wait(task.ask("Done?") if awaits == "question" else task.receive("done"))
         except synod.TaskCancelled:
-            await wait(task.step("undo", effect, "undo"))
+            await wait(task.with_options(shielded=True).step("undo", effect, "undo"))
             raise
 
     with working(client, form(handle), concurrency=4, **SAGA):
@@ -59,7 +59,7 @@ def test_a_parent_gets_the_result_of_a_child_that_outruns_the_cancel(client: Cli
         try:
             task.receive("arrived")
         except synod.TaskCancelled:
-            task.step("undo", undone.append, booking)
+            task.with_options(shielded=True).step("undo", undone.append, booking)
 
     with working(client, handle, concurrency=2, **SAGA):
         task, suspensions = client.queue.push("work").task, client.events(after="0", event="queue.suspended")
@@ -104,16 +104,13 @@ def test_a_retry_keeps_the_work_of_a_child_that_outlived_its_parent(client: Clie
         finally:
             may_end.set()
         ended(client, booked[0])
-        if not has_more:
-            with pytest.raises(synod.ConflictError, match="its parent has not got its result"):
-                client.queue.retry(task, from_="work")
+        assert ("its parent has not got its result" in str(client.queue.why(task).because)) != has_more
         client.queue.retry(task)
         assert (ended(client, task).result, len(booked)) == (["room", True], 1)
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("trouble", ["child", "forced", "parent"])
-def test_a_retry_waits_for_each_compensation(client: Client, strict: bool, trouble: str) -> None:
+def test_a_retry_waits_for_each_compensation(client: Client, trouble: str) -> None:
     books, faults, children = list[str](), {trouble}, list[int]()
 
     def handle(task: Task) -> None:
@@ -129,16 +126,16 @@ def test_a_retry_waits_for_each_compensation(client: Client, strict: bool, troub
             elif task.step("cancel", lambda: bool(faults and (children.append(task.id), client.queue.cancel(root)))):
                 task.receive("arrived")
         except synod.TaskCancelled:
-            task.with_options(retries=0).step("undo", undo)
+            task.with_options(retries=0, shielded=True).step("undo", undo)
             raise
 
     root = client.queue.push("work", "parent").task
-    with working(client, handle, strict=strict, cancel_grace=600):
+    with working(client, handle, cancel_grace=600):
         ended(client, root)
         faults.clear()
         if trouble != "parent":
             assert f"task {children[0]}, below it, has not" in " ".join(client.queue.why(root).because)
-            with pytest.raises(synod.ConflictError, match="has not completed its compensation"):
+            with pytest.raises(synod.ConflictError, match="continue its compensation"):
                 client.queue.retry(root, from_="book")
         client.queue.retry(unfinished := root if trouble == "parent" else children[0])
         assert ended(client, unfinished).state == "cancelled"
@@ -166,7 +163,7 @@ def test_a_child_is_retried_only_while_its_parent_can_use_it(client: Client, is_
         client.queue.signal(task, "go")
         assert (ended(client, task).result == "[1]") != is_late
     if is_late:
-        with pytest.raises(synod.ConflictError, match="would not get a new result"):
+        with pytest.raises(synod.ConflictError, match="has gone on without it"):
             client.queue.retry(child)
         assert list(client.queue.retry(child, force=True).tasks) == [child]
 
@@ -196,7 +193,7 @@ def test_a_handler_ends_its_children_and_undoes_those_that_are_done(client: Clie
             task.client.queue.cancel([child.id for child in children])
             for result in task.gather(children, return_exceptions=True):
                 if not isinstance(result, Exception):
-                    task.step("undo", undone.append, result)
+                    task.with_options(shielded=True).step("undo", undone.append, result)
 
         try:
             task.gather(children[:1])
@@ -245,7 +242,7 @@ def test_no_retry_forgets_the_compensation_of_a_failure(client: Client, is_cance
         child = next(one.child for one in client.queue.steps(root))
         faults.clear()
         for task, step in (root, "child"), (child, "book"):
-            with pytest.raises(synod.ConflictError, match="completed its compensation"):
+            with pytest.raises(synod.ConflictError, match="continue its compensation"):
                 client.queue.retry(task, from_=step)
         client.queue.retry(child)
         assert (ended(client, child).state, books) == ("dead", ["book", "undo"])

@@ -23,9 +23,9 @@ def once(task: Any) -> Any:
     return task.client.with_options(key=task.step_key)
 
 
-def outcome(client: Client, handler: Any, *, strict: bool = True, **terms: Any) -> Any:
+def outcome(client: Client, handler: Any, **terms: Any) -> Any:
     task = client.queue.push("work", backoff_ms=0, attempts_max=2, **terms).task
-    with working(client, handler, strict=strict, name="heron"):
+    with working(client, handler, name="heron"):
         return client.queue.await_(task, wait_ms=30_000)
 
 
@@ -112,7 +112,7 @@ def test_each_effect_exists_once_after_a_kill_before_the_record() -> None:
             finally:
                 first.kill()
         assert sent == set(tasks)
-        with working(client, effect, strict=True, name="wren"):
+        with working(client, effect, name="wren"):
             ends = {name: client.queue.await_(task, wait_ms=60_000) for name, task in tasks.items()}
         assert {name: end.reason for name, end in ends.items() if end.state != "done"} == {}
         assert {name: read(client) for name, (_, read) in EFFECTS.items()} == dict.fromkeys(EFFECTS, 1)
@@ -129,7 +129,6 @@ def add(task: Any) -> Any:
 
 
 MISUSES: dict[str, list[Callable[[Any], Any]]] = {
-    "has no request key": [lambda task: task.client.kv.increment("n")],
     "twice with one request key": [add, add],
     "other content": [add, lambda task: once(task).kv.put("n", 2)],
     "`text.sync`": [lambda task: once(task).text.sync(edited())],
@@ -139,9 +138,8 @@ MISUSES: dict[str, list[Callable[[Any], Any]]] = {
 
 
 @both
-@pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("text", MISUSES)
-def test_a_misuse_is_reported(client: Client, form: Any, strict: bool, text: str, caplog: Any) -> None:
+def test_a_misuse_is_reported(client: Client, form: Any, text: str) -> None:
     async def send(task: Any, wait: Any) -> None:
         for command in MISUSES[text]:
             with suppress(Exception):
@@ -150,9 +148,23 @@ def test_a_misuse_is_reported(client: Client, form: Any, strict: bool, text: str
     async def body(task: Any, wait: Any) -> None:
         await wait(task.step(form.__name__, form(send), task))
 
-    ended = outcome(client, form(body), strict=strict)
-    assert ended.state == ("dead" if strict else "done")
-    assert text in (ended.reason if strict else caplog.text)
+    ended = outcome(client, form(body))
+    assert ended.state == "dead"
+    assert text in ended.reason
+
+
+@both
+@pytest.mark.parametrize("amounts", [[1, 1], [1, 2]])
+def test_commands_take_their_request_keys_from_the_step(client: Client, form: Any, amounts: list[int]) -> None:
+    async def send(task: Any, wait: Any) -> None:
+        for _ in range(2):
+            await wait(task.client.kv.increment("n", by=amounts[task.attempt - 1]))
+        assert task.attempt > 1
+
+    async def body(task: Any, wait: Any) -> None:
+        await wait(task.step("count", form(send), task))
+
+    assert (outcome(client, form(body)).state, client.kv.value("n")) == ("done" if amounts[1] == 1 else "dead", 2)
 
 
 def test_a_call_that_is_not_awaited_fails_the_task(client: Client) -> None:
@@ -318,4 +330,4 @@ def test_workers_act_as_the_agent_of_their_token() -> None:
 
 
 if __name__ == "__main__":
-    synod.Worker("work", effect, strict=True, name="heron", concurrency=len(EFFECTS)).run()
+    synod.Worker("work", effect, name="heron", concurrency=len(EFFECTS)).run()

@@ -146,7 +146,7 @@ def test_a_dropped_call_ends_its_task(client: Client, call: tuple[Any, ...], goe
         if goes_on:
             await task.step("pay", books.append, "paid")
 
-    with working(client, handler, strict=call[0] in ("gather", "sleep")):
+    with working(client, handler):
         end = ended(client, client.queue.push("work").task)
     assert (end.state, books) == ("dead", [])
     assert "was dropped" in end.history[-1].reason
@@ -158,7 +158,7 @@ def test_a_call_may_be_left_out_after_a_failure(client: Client) -> None:
             for step in [task.step("a", int, "none"), task.step("b", int)]:
                 await step
 
-    with working(client, handler, strict=True):
+    with working(client, handler):
         assert ended(client, client.queue.push("work").task).state == "done"
 
 

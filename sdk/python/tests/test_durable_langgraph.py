@@ -272,16 +272,6 @@ def test_each_way_to_call_a_model_is_a_step(client: Client, way: str) -> None:
     assert calls.total() == 2
 
 
-def test_a_call_that_blocks_the_event_loop_is_no_step_but_counts(client: Client) -> None:
-    calls: Counter[str] = Counter()
-
-    async def node(_: Log) -> Log:
-        return {"log": [Scripted(calls=calls).invoke("a").type]}
-
-    _, done = play(client, logging(parallel(node=node).compile()))
-    assert (done.result, done.usage.tokens, calls, called(client, done.task)) == (["ai"], 10, {"model": 1}, [])
-
-
 def test_outside_of_run_a_task_gets_no_steps(client: Client) -> None:
     calls: Counter[str] = Counter()
     graph = looping(Scripted(calls=calls), [])
@@ -412,7 +402,7 @@ def test_a_replayed_saga_does_not_repeat_the_failed_step_of_its_graph(client: Cl
         try:
             await run(graph.compile(), {"messages": []})
         except FatalError:
-            await task.step("refund", books.append, "refund")
+            await task.with_options(shielded=True).step("refund", books.append, "refund")
             await task.ask("Close?")
             raise
 

@@ -266,7 +266,7 @@ def test_a_run_needs_a_task() -> None:
         asyncio.run(run(writer(Counter()), "write"))
 
 
-def test_a_denial_holds_although_the_replay_lacks_a_change_of_the_context(client: Client) -> None:
+def test_a_replay_that_lacks_a_change_of_the_context_stops(client: Client) -> None:
     calls: Counter[str] = Counter()
 
     @function_tool
@@ -285,8 +285,8 @@ def test_a_denial_holds_although_the_replay_lacks_a_change_of_the_context(client
         shown = stops(client, task := client.queue.push("work").task)
         next(shown)
         client.queue.answer(task, "no")
-        assert (next(shown).state, calls) == ("done", {"model": 3})
-    assert "`add` has changed the context" in client.queue.steps(task, all=True).warnings[0]
+        assert ((end := next(shown)).state, calls) == ("dead", {"model": 2})
+    assert "`add` has changed the context" in end.history[-1].reason
 
 
 def test_a_guardrail_is_paid_once_in_silence_and_is_final(client: Client) -> None:
@@ -337,11 +337,8 @@ def test_a_tool_that_ends_its_agent_keeps_its_type(client: Client) -> None:
     assert (results, calls) == ([Quote(3)] * 2, {"model": 1, "quote": 1})
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("has_step", [False, True])
-def test_a_payment_whose_answer_is_lost_is_not_left_to_the_model_silently(
-    client: Client, has_step: bool, strict: bool
-) -> None:
+def test_a_payment_whose_answer_is_lost_is_not_left_to_the_model_silently(client: Client, has_step: bool) -> None:
     def charge() -> str:
         keys.append(synod.current_task().step_key)
         if len(keys) == 1:
@@ -353,7 +350,7 @@ def test_a_payment_whose_answer_is_lost_is_not_left_to_the_model_silently(
         return await synod.current_task().step("fee", charge) if has_step else charge()
 
     keys, agent = list[str](), Agent("clerk", model=Scripted(Counter(), [call("pay", "p")]), tools=[pay])
-    with working(client, handler(agent), strict=strict):
+    with working(client, handler(agent)):
         end = ended(client, task := client.queue.push("work", backoff_ms=0).task)
     is_warned = "lost only its answer" in " ".join(client.queue.why(task).because)
-    assert (end.result["p"] == "paid", len(set(keys)), is_warned) == (strict, 1, not strict)
+    assert (end.result["p"] == "paid", len(set(keys)), is_warned) == (True, 1, False)

@@ -139,10 +139,10 @@ def test_changed_code_may_not_leave_out_a_call_next_to_an_agent(client: Client, 
         elif rest == "step":
             await wait(task.step("book", books.append, "book"))
 
-    with working(client, form(order), strict=True):
+    with working(client, form(order)):
         end = next(stops(client, client.queue.push("work", backoff_ms=0).task))
     assert (end.state, books) == ("dead", ["model"])
-    assert "`refund`; code between calls" in end.history[-1].reason
+    assert "`refund` (rule 6)" in end.history[-1].reason
 
 
 def test_parallel_runs_of_one_agent_keep_their_responses(client: Client) -> None:
@@ -218,8 +218,7 @@ def test_a_fallback_of_the_framework_does_not_delay_a_cancel(client: Client) -> 
     assert (client.queue.show(pushed).state, books) == ("cancelled", [])
 
 
-@pytest.mark.parametrize("strict", [True, False])
-def test_a_plain_function_compensates_after_the_running_tool(client: Client, strict: bool) -> None:
+def test_a_plain_function_compensates_after_the_running_tool(client: Client) -> None:
     books, begun = list[str](), asyncio.Event()
 
     async def book() -> None:
@@ -242,12 +241,12 @@ def test_a_plain_function_compensates_after_the_running_tool(client: Client, str
 
     def handle(task: Task) -> None:
         try:
-            talk() if strict else task.with_options(retries=1).step("agent", talk)
+            talk()
         except FatalError:
-            task.step("undo", books.append, "undo")
+            task.with_options(shielded=True).step("undo", books.append, "undo")
 
     pushed = client.queue.push("work").task
-    with working(client, handle, strict=strict):
+    with working(client, handle):
         assert (next(stops(client, pushed)).state, books) == ("done", ["book", "undo"])
 
 
@@ -273,17 +272,14 @@ def test_a_tool_that_outlasts_its_failed_agent_leaves_a_warning(
             await agent.run("go")
         handled.set()
 
-    with working(client, handle, strict=True):
+    with working(client, handle):
         done = next(stops(client, client.queue.push("work").task))
     assert done.state == "done"
     assert "still running when its agent failed" in " ".join(client.queue.why(done.task).because)
 
 
-@pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("retries", [None, 2])
-def test_an_unusable_reply_in_a_step_is_replaced_with_its_output(
-    client: Client, strict: bool, retries: int | None
-) -> None:
+def test_an_unusable_reply_in_a_step_is_replaced_with_its_output(client: Client, retries: int | None) -> None:
     replies = [["bad", {1: DeltaToolCall("unknown", "{}")}]] * 2 + [["good"]]
 
     async def stream(*_: Any) -> AsyncIterator[Any]:
@@ -312,7 +308,7 @@ def test_an_unusable_reply_in_a_step_is_replaced_with_its_output(
             ended.set()
             await other
 
-    with working(client, handle, strict=strict):
+    with working(client, handle):
         done = next(stops(client, client.queue.push("work", backoff_ms=0).task))
     assert done.result == "good"
     assert [one.data for one in client.queue.follow(done.task) if one.kind == "chunk"] == ["beside", "good"]
@@ -389,7 +385,7 @@ class Engine:
             self.client.queue.retry(task)
         else:
             first = steps(self.client, task)[after]
-            self.client.queue.retry(task, from_=first.name, occurrence=first.occurrence)
+            self.client.queue.retry(task, from_=f"{first.name}#{first.occurrence}", force=True)
         return self.ended(task)
 
     def ended(self, task: int) -> EngineRun:
@@ -410,8 +406,8 @@ class TestConformance(DurableEngineSuite):
             yield engine
 
 
-@pytest.mark.parametrize(("in_tool", "answer"), [(False, "no"), (False, "yes"), (True, "no"), (True, "yes")])
-def test_an_answer_holds_although_the_replay_lacks_a_change_of_deps(client: Client, in_tool: bool, answer: str) -> None:
+@pytest.mark.parametrize("in_tool", [False, True])
+def test_a_replay_that_lacks_a_change_of_deps_stops(client: Client, in_tool: bool) -> None:
     def add(cart: RunContext[list[int]]) -> str:
         cart.deps.append(900)
         return "added"
@@ -433,9 +429,8 @@ def test_an_answer_holds_although_the_replay_lacks_a_change_of_deps(client: Clie
     with working(client, handle):
         shown = stops(client, task := client.queue.push("work").task)
         next(shown)
-        client.queue.answer(task, answer)
-        assert ("bought" in next(shown).result) == (answer == "yes")
-    assert "`add` has changed the context" in client.queue.steps(task, all=True).warnings[0]
+        client.queue.answer(task, "no")
+        assert "`add` has changed the context" in next(shown).history[-1].reason
 
 
 @pytest.mark.parametrize("kind", ["tool", "text", "validator"])
@@ -461,26 +456,25 @@ def test_output_functions_run_once(client: Client, kind: str) -> None:
         results.append((await agent.run("book")).output)
         await task.sleep("pause", 0.5)
 
-    with working(client, handle, strict=True):
+    with working(client, handle):
         client.queue.call("work", wait_ms=60_000)
     assert (booked, results) == (["a"] * 2, [{2}] * 2)
 
 
-@pytest.mark.parametrize(("said", "end"), [("The bank is silent", ("dead", 1)), ("Card declined", ("done", 2))])
-def test_a_model_retry_does_not_let_a_strict_model_pay_again(client: Client, said: str, end: Any) -> None:
+def test_a_model_retry_does_not_let_a_model_pay_again(client: Client) -> None:
     def respond(messages: list[Any], _: Any) -> ModelResponse:
         turn = len(messages) // 2
         return ModelResponse([ToolCallPart("pay", {}, f"call-{turn}") if turn < 2 else TextPart("sorry")])
 
     def pay() -> str:
         keys.add(current_task().step_key)
-        raise ModelRetry(said)
+        raise ModelRetry("The bank is silent")
 
     keys = set[str]()
     agent = Agent(FunctionModel(respond), name="clerk", tools=[Tool(pay, max_retries=3)], capabilities=[Durability()])
-    with working(client, handler(agent), strict=True):
+    with working(client, handler(agent)):
         task = client.queue.push("work", backoff_ms=0).task
-        assert (client.queue.await_(task, wait_ms=60_000).state, len(keys)) == end
+        assert (client.queue.await_(task, wait_ms=60_000).state, len(keys)) == ("dead", 1)
 
 
 def test_the_run_for_a_repeated_item_does_not_make_another_one_pay_twice(client: Client) -> None:
@@ -514,5 +508,7 @@ def test_the_run_for_a_repeated_item_does_not_make_another_one_pay_twice(client:
 
     task = client.queue.push("work", backoff_ms=0).task
     with working(client, handle):
-        shown = next(stops(client, task))
-    assert ("each other's records" in shown.history[-1].reason, paid) == (True, ["b", "c"])
+        assert next(stops(client, task)).state == "dead"
+        client.queue.retry(task, force=True)
+        client.queue.await_(task, wait_ms=60_000)
+    assert ("has got the records of this one" in client.queue.show(task).history[-1].reason, paid) == (True, ["b", "c"])

@@ -105,7 +105,7 @@ def test_a_failed_compensation_is_erased_only_by_force(client: Client) -> None:
             task.step("refund", refuse)
 
     task = client.queue.push("work", "order").task
-    with working(client, handle, strict=True, cancel_grace=600):
+    with working(client, handle, cancel_grace=600):
         assert next(stops(client, task)).state == "dead"
     assert "a compensation that has failed" in run(client, *REDACT, "--task", task).stderr
     assert client.queue.show(task).body == "order"
@@ -216,10 +216,9 @@ def waiting(client: Client, record: str, **options: Any) -> Iterator[tuple[int, 
     assert (shown.state, "was redacted" in shown.history[-1].reason) == ("dead", True)
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("record", RECORDS)
-def test_no_handler_takes_an_erased_result_for_a_failure(client: Client, record: str, strict: bool) -> None:
-    with waiting(client, record, strict=strict) as (task, debits):
+def test_no_handler_takes_an_erased_result_for_a_failure(client: Client, record: str) -> None:
+    with waiting(client, record) as (task, debits):
         assert f"may die without them: {task}" in run(client, *REDACT, "--containing", "private").stderr
     assert debits == []
 

@@ -19,7 +19,9 @@ def wrong(sdk: str, programs: int, *more: str, **env: str) -> int:
     return int(count)
 
 
-@pytest.mark.parametrize(("sdk", "programs"), [("async", 100), ("def", 40), ("typescript", 100), ("rust", 60)])
+@pytest.mark.parametrize(
+    ("sdk", "programs"), [("async", 100), ("def", 40), ("typescript", 100), ("rust", 60), ("shell", 10)]
+)
 def test_no_program_goes_wrong(sdk: str, programs: int) -> None:
     assert wrong(sdk, programs) == 0
 
@@ -27,4 +29,4 @@ def test_no_program_goes_wrong(sdk: str, programs: int) -> None:
 @pytest.mark.parametrize("record", ["failures", "order"])
 def test_programs_go_wrong_without_a_record(record: str) -> None:
     # Without ops in which a wrong program could wait until the judge gives up.
-    assert wrong("async", 30, "--without", "receive", "hold", "child", "ask", "retries", BROKEN=record) > 0
+    assert wrong("async", 30, "--without", "stories", "receive", "hold", "child", "ask", "retries", BROKEN=record) > 0

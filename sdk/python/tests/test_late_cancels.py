@@ -33,7 +33,7 @@ class Shop:
         try:
             task.sleep("end", 0)
         except TaskCancelled:
-            task.step("refund", book, -1)
+            task.with_options(shielded=True).step("refund", book, -1)
             raise
         self.then(task)
 

@@ -130,10 +130,8 @@ def test_a_note_is_never_taken_for_answers(client: Client, answers: Any) -> None
 
 
 @pytest.mark.parametrize("changes", ["words", "options"])
-def test_a_question_that_changes_warns_and_then_fails(
-    client: Client, caplog: pytest.LogCaptureFixture, changes: str
-) -> None:
-    drafts = iter([1, 2, 3, 4, 5, 5])
+def test_a_question_that_changes_stops_the_task(client: Client, changes: str) -> None:
+    drafts = iter([1, 2, 1])
 
     def handle(task: Task) -> Any:
         draft = f"draft {next(drafts)}"
@@ -143,15 +141,10 @@ def test_a_question_that_changes_warns_and_then_fails(
     with working(client, handle):
         task = client.queue.push("work").task
         parked = stops(client, task)
-        for warnings in range(3):
-            assert next(parked).state == "parked"
-            assert caplog.text.count("was not used") == warnings
-            client.queue.answer(task, "yes")
-        assert next(parked).history[0].reason.startswith("FatalError: the question changed in 3 runs in a row")
-        assert "task.progress" in caplog.text
-        client.queue.retry(task)
         assert next(parked).state == "parked"
         client.queue.answer(task, "no")
+        assert next(parked).state == "dead"
+        client.queue.retry(task)
         assert next(parked).result == "no"
 
 
@@ -202,22 +195,20 @@ def test_a_question_in_a_branch_ends_the_whole_coroutine(client: Client, how: st
     passed = []
 
     async def handle(task: AsyncTask) -> None:
-        async with task.client.lock.hold("files"):
-            if how == "gather":
-                await asyncio.gather(task.ask(DELETE), return_exceptions=True)
-            elif how == "wait":
-                await asyncio.wait([asyncio.create_task(task.ask(DELETE))])
-            else:
-                async with asyncio.TaskGroup() as group:
-                    group.create_task(task.ask(DELETE))
-            passed.append(task.answers)
+        if how == "gather":
+            await asyncio.gather(task.ask(DELETE), return_exceptions=True)
+        elif how == "wait":
+            await asyncio.wait([asyncio.create_task(task.ask(DELETE))])
+        else:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(task.ask(DELETE))
+        passed.append(task.answers)
 
     with working(client, handle):
         task = client.queue.push("work").task
         parked = stops(client, task)
         next(parked)
-        with client.lock.hold("files", wait_ms=10_000):
-            assert not passed
+        assert not passed
         client.queue.answer(task, "yes")
         assert next(parked).history == []
     assert passed == [{DELETE: "yes"}]

@@ -17,9 +17,9 @@ from workers import both, stops, working
 
 import synod
 from synod import AsyncTask, Client, Task
+from synod._replay.inputs import input_of
 
 PAGE = (Path(__file__).parents[3] / "docs/guide/durable-execution.md").read_text()
-strictly = pytest.mark.parametrize("strict", [False, True], ids=["plain", "strict"])
 
 
 class DeclinedError(Exception):
@@ -73,15 +73,15 @@ def resumed(client: Client, old: Any, new: Any, **options: Any) -> Any:
 @pytest.fixture
 def page(world: World) -> dict[str, Any]:
     names: dict[str, Any] = {"synod": synod, "Declined": DeclinedError, "DAY": 0.05}
-    for name in ("charge", "debit", "remind", "send", "refund", "screen"):
+    for name in ("charge", "debit", "remind", "send", "refund", "screen", "report"):
         names[name] = lambda body, name=name: world.do(name, 9 * (name in ("charge", body)))
     exec("\n".join(re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)), names)
     return names
 
 
 def test_the_order_and_the_invoice_of_the_page(client: Client, page: Any, world: World) -> None:
-    assert resumed(client, page["order"].handler, page["order"].handler, strict=True).result == "debit"
-    assert run(client, page["invoice"].handler, strict=True).state == "done"
+    assert resumed(client, page["order"].handler, page["order"].handler).result == "debit"
+    assert run(client, page["invoice"].handler).state == "done"
     assert world == ["charge", "debit", *["remind"] * 3]
 
 
@@ -95,11 +95,11 @@ def test_the_batch_of_the_page_debits_each_customer_once(client: Client, page: A
 
     page.update(screen=screen, debit=debited.append)
     with working(client, page["bill"].handler):
-        assert (ended(client, push(client, list("abcd"))).state, debited) == ("done", list("bdca"))
+        assert (ended(client, push(client, list("abcd"))).result, sorted(debited)) == ("report", list("abcd"))
 
 
 def test_the_saga_of_the_page_refunds_once(client: Client, page: Any, world: World) -> None:
-    with working(client, page["ship"].handler, strict=True, cancel_grace=60):
+    with working(client, page["ship"].handler):
         task = push(client, "send")
         assert ended(client, task).state == "dead"
         client.queue.retry(task)
@@ -107,7 +107,7 @@ def test_the_saga_of_the_page_refunds_once(client: Client, page: Any, world: Wor
         happens(client, "suspended", task := push(client))
         assert client.queue.cancel(task).compensating == [task]
         assert (ended(client, task).state, world[5:]) == ("cancelled", ["debit", "send", "refund"])
-        with pytest.raises(synod.ConflictError, match="has compensated"):
+        with pytest.raises(synod.ConflictError, match="its cancel is final"):
             client.queue.retry(task)
 
 
@@ -117,14 +117,13 @@ def test_a_version_keeps_old_runs_on_their_path(client: Client, page: Any, world
         await task.receive("delivered")
 
     for first in (old, page["signup"].handler):
-        assert resumed(client, first, page["signup"].handler, strict=True).result == "ok"
+        assert resumed(client, first, page["signup"].handler).result == "ok"
     assert world == ["debit", "screen", "debit"]
 
 
 @both
-@strictly
 @pytest.mark.parametrize("change", [("pay", "a"), ("charge", "b")])
-def test_changed_code_is_noticed(client: Client, form: Form, world: World, strict: bool, change: Any) -> None:
+def test_changed_code_is_noticed(client: Client, form: Form, world: World, change: Any) -> None:
     def code(name: str, whom: str) -> Any:
         async def handle(task: Any, wait: Any) -> None:
             await wait(task.step(name, world.do, whom))
@@ -132,16 +131,26 @@ def test_changed_code_is_noticed(client: Client, form: Form, world: World, stric
 
         return form(handle)
 
-    shown = resumed(client, code("charge", "a"), code(*change), strict=strict)
+    shown = resumed(client, code("charge", "a"), code(*change))
     assert "must be deterministic" in why(client, shown.task)
-    assert (shown.state, world) == ("dead", ["a"]) if strict else shown.state == "done"
+    assert (shown.state, world) == ("dead", ["a"])
+    # The signal was received behind a step that is not called any more.
+    for state in ["dead", "done"] if change[0] == "pay" else ["done"]:
+        client.queue.retry(shown.task, force=True)
+        with working(client, code(*change)):
+            assert (ended(client, shown.task).state, world) == (state, ["a"] * (1 + (change[0] == "pay")))
+
+
+def test_the_work_for_an_input_has_a_bound_that_its_arguments_share() -> None:
+    history: list[Any] = [{"role": "user", "text": f"{n} " * 500} for n in range(20_000)]
+    history.append(history)
+    inputs = [(history, 5), (history, 6), (history[:-2] + history[-1:], 5), (["x", *history[1:]], 5)]
+    assert len({input_of(args, {}) for args in inputs}) == len(inputs)
+    assert input_of(([*history[:9_000], "x", *history[9_001:]], 5), {}) == input_of(inputs[0], {})
 
 
 @both
-@strictly
-def test_a_followed_failure_is_repeated_only_with_a_warning(
-    client: Client, form: Form, world: World, strict: bool
-) -> None:
+def test_a_final_failure_is_named_in_the_log(client: Client, form: Form, world: World, caplog: Any) -> None:
     async def handle(task: Any, wait: Any) -> None:
         try:
             await wait(task.step("ship", world.do, "ship", 1))
@@ -149,38 +158,23 @@ def test_a_followed_failure_is_repeated_only_with_a_warning(
             await wait(task.step("notify", world.do, "notify"))
             raise RuntimeError("not shipped") from error
 
-    shown = run(client, form(handle), strict=strict)
-    assert (shown.state, world.count("ship")) == (("dead", 1) if strict else ("done", 2))
-    assert "`notify` followed" in why(client, shown.task)
-
-
-def test_a_batch_that_reports_its_failures_tries_them_again(client: Client, world: World) -> None:
-    def handle(task: Task) -> None:
-        done = []
-        for item in "abc":
-            with suppress(DeclinedError):
-                done.append(task.step("item", world.do, item, item == "a"))
-        assert len(done) == 3
-
-    with working(client, handle):
-        assert (ended(client, push(client, attempts_max=2)).state, world) == ("done", [*"abca"])
+    assert (run(client, form(handle)).state, world) == ("dead", ["ship", "notify"])
+    assert "the failure of `ship` is final, because `notify` followed it (rule 3)" in caplog.text
 
 
 @both
-@pytest.mark.parametrize(("needs", "calls"), [("status_code", 1), ("text", 2)])
-def test_a_step_is_repeated_only_if_its_copy_lacks_something(
-    client: Client, form: Form, world: World, needs: str, calls: int
-) -> None:
-    async def handle(task: Any, wait: Any) -> Any:
+def test_each_execution_gets_the_same_copy_of_an_error(client: Client, form: Form, world: World) -> None:
+    seen = list[Any]()
+
+    async def handle(task: Any, wait: Any) -> None:
         try:
             await wait(task.step("card", world.do, "card", 9))
         except DeclinedError as error:
-            found = [str(error), error.code, bool(getattr(error.response, needs))]
+            seen.append((str(error), error.code, error.response.status_code, hasattr(error.response, "text")))
         await wait(task.receive("delivered"))
-        return found
 
-    shown = resumed(client, form(handle), form(handle))
-    assert (shown.result, shown.attempts, len(world)) == (["declined with 7", 7, True], 1, calls)
+    resumed(client, form(handle), form(handle))
+    assert (seen, world) == ([("declined with 7", 7, 402, False)] * 2, ["card"])
 
 
 @both
@@ -223,7 +217,7 @@ def test_a_timeout_stays_one(client: Client, world: World, how: str) -> None:
         await task.receive("delivered")
         await task.step("last", world.do, "last", 1)
 
-    state = resumed(client, handle, handle, strict=True).state
+    state = resumed(client, handle, handle).state
     over.set()
     assert (state, world) == ("done", ["slow", "fallback", "last", "last"])
 
@@ -249,7 +243,7 @@ def test_the_next_try_of_a_step_gets_the_timeouts_inside_of_it_again(client: Cli
 
         await task.with_options(retries=1, backoff=0).step("order", order)
 
-    state = run(client, handle, strict=True).state
+    state = run(client, handle).state
     assert (state, world.count("slow") <= 1, world[-3:]) == ("done", True, ["fallback", "last", "last"])
 
 
@@ -265,7 +259,7 @@ def test_a_wait_that_cannot_work_is_reported(client: Client, mistake: str) -> No
             waits = map(asyncio.ensure_future, [task.receive("go"), task.sleep("nap", 0)])
             await asyncio.wait(list(waits), return_when=asyncio.FIRST_COMPLETED)
 
-    assert mistake in run(client, handle, strict=True).history[0].reason
+    assert mistake in run(client, handle).history[0].reason
 
 
 def test_a_thread_without_a_record_takes_none_of_another(client: Client) -> None:
@@ -276,7 +270,7 @@ def test_a_thread_without_a_record_takes_none_of_another(client: Client) -> None
         with ThreadPoolExecutor(2) as pool:
             return list(pool.map(lambda text: task.step("same", str, text), ["new", "recorded"]))
 
-    assert run(client, handle, strict=True).result == ["new", "recorded"]
+    assert run(client, handle).result == ["new", "recorded"]
 
 
 def test_threads_get_their_own_results(client: Client) -> None:
@@ -288,7 +282,7 @@ def test_threads_get_their_own_results(client: Client) -> None:
             found = list(pool.map(lambda n: task.step("same", lambda one: one.n, Item(n)), order))
         return task.receive("delivered") and found == order
 
-    assert resumed(client, handle, handle, strict=True).result is True
+    assert resumed(client, handle, handle).result is True
 
 
 @both
@@ -301,7 +295,7 @@ def test_a_key_is_held_across_waits_and_attempts(client: Client, form: Form, wor
             await wait(task.step("check", world.do, str(task.id), 1))
             await wait(task.step("write", lambda: client.kv.put("balance", balance - 10).index))
 
-    with working(client, form(handle), concurrency=4, strict=True):
+    with working(client, form(handle), concurrency=4):
         tasks = [push(client, exclusive="account" if by == "push" else None) for _ in range(4)]
         assert [ended(client, task).state for task in tasks] == ["done"] * 4
     assert client.kv.value("balance") == 60
@@ -317,8 +311,8 @@ def test_a_cancel_lets_the_running_step_end_and_reaches_children(client: Client,
             await wait(task.step("book", lambda: [meet.wait(20), meet.wait(20)]) if task.body else task.receive("go"))
             await wait(task.step("next", world.do, "next"))
         except synod.TaskCancelled:
-            await wait(task.step("undo", world.do, f"undo {task.body}", 1))
-            await wait(task.sleep("settle", 0.05))
+            await wait(task.with_options(shielded=True).step("undo", world.do, f"undo {task.body}", 1))
+            await wait(task.with_options(shielded=True).sleep("settle", 0.05))
             raise
 
     async def handle(task: Any, wait: Any) -> None:
@@ -326,7 +320,7 @@ def test_a_cancel_lets_the_running_step_end_and_reaches_children(client: Client,
             await wait(task.spawn("work", 0))
         await wait(task.step("tool", form(inner), task))
 
-    with working(client, form(handle), concurrency=2, cancel_grace=60, strict=True):
+    with working(client, form(handle), concurrency=2, cancel_grace=60):
         task = push(client, 1)
         meet.wait(20)
         happens(client, "suspended", child := client.queue.tree(task).tasks[1].task)
@@ -365,7 +359,7 @@ def test_a_session_loses_no_message(
         return task.body or task.restart("second")
 
     [task] = {push(client, unique="chat", signal_name="message", signal_body=n) for n in range(3)}
-    with working(client, form(handle), restart_unread=restarts, strict=True):
+    with working(client, form(handle), restart_unread=restarts):
         assert ended(client, task).result == "second"
     assert list(dict(got)) == list(range(len(set(dict(got).values())))) == list(range(2 + restarts))
     assert ("has not received" in why(client, task)) == ("has not received" in caplog.text) == (not restarts)
@@ -386,7 +380,7 @@ def test_time_and_chance_are_recorded(client: Client, form: Form) -> None:
 def test_progress_renews_attempts_but_new_records_alone_do_not(client: Client, world: World) -> None:
     client.space.set("attempts_max", 3)
     assert run(client, lambda task: [task.step("call", world.do, str(n), 1) for n in range(8)]).state == "done"
-    assert run(client, lambda task: 1 / task.step(f"new {task.attempt}", int)).attempts == 3
+    assert run(client, lambda task: 1 / sum(task.step("new", int) for _ in range(task.attempt))).attempts == 3
 
 
 def test_workers_share_a_loop_and_stop_between_steps(client: Client, world: World) -> None:
@@ -419,7 +413,7 @@ def test_as_completed_and_wait_have_one_order(client: Client) -> None:
         await task.receive("delivered")
         return [found, list(done) == branches]
 
-    assert resumed(client, handle, handle, strict=True).result == [[0] * 20, True]
+    assert resumed(client, handle, handle).result == [[0] * 20, True]
 
 
 def test_a_step_that_is_cancelled_for_a_failure_still_records(client: Client, world: World) -> None:
@@ -434,7 +428,7 @@ def test_a_step_that_is_cancelled_for_a_failure_still_records(client: Client, wo
         finally:
             asyncio.get_running_loop().call_soon(over.set)
 
-    assert (run(client, handle, strict=True).state, world) == ("done", ["pay", "mail"])
+    assert (run(client, handle).state, world) == ("done", ["pay", "mail"])
 
 
 def test_a_question_reaches_people_while_a_step_waits_for_it(client: Client) -> None:
@@ -442,7 +436,7 @@ def test_a_question_reaches_people_while_a_step_waits_for_it(client: Client) -> 
         answer = asyncio.ensure_future(task.ask("Go on?"))
         return await task.step("tool", lambda: answer)
 
-    with working(client, handle, strict=True):
+    with working(client, handle):
         happens(client, "parked", task := push(client))
         assert [one.question for one in client.queue.list(state="parked")] == ["Go on?"]
         client.queue.answer(task, "yes")
@@ -456,7 +450,7 @@ def test_a_compensation_that_fails_is_tried_again_and_not_its_cause(client: Clie
         finally:
             task.step("refund", world.do, "refund", 1)
 
-    assert (run(client, handle, strict=True).state, world) == ("dead", ["ship", "refund", "refund"])
+    assert (run(client, handle).state, world) == ("dead", ["ship", "refund", "refund"])
 
 
 @both
@@ -476,7 +470,7 @@ def test_a_plain_finally_around_a_wait_is_reported(client: Client, world: World,
         finally:
             await wait(task.step("release", world.do, "release"))
 
-    done = run(client, form(plain if is_plain else recorded), strict=True)
+    done = run(client, form(plain if is_plain else recorded))
     assert (done.state, "the `finally` at test_replay.py" in why(client, done.task)) == ("done", is_plain)
 
 
@@ -494,19 +488,6 @@ def test_the_finally_of_a_context_manager_is_reported(client: Client, world: Wor
             await wait(task.sleep("pause", 0.3))
 
     assert "the `finally` at test_replay.py" in why(client, run(client, form(handler)).task)
-
-
-def test_a_failed_compensation_that_the_next_attempt_leaves_out_is_reported(
-    client: Client, world: World, caplog: pytest.LogCaptureFixture
-) -> None:
-    def handler(task: Task) -> None:
-        try:
-            task.step("ship", world.do, "ship", 1)
-        except DeclinedError:
-            task.step("refund", world.do, "refund", 1)
-
-    said = why(client, run(client, handler).task)
-    assert all("the step `refund` failed, and the run then took another way" in text for text in (said, caplog.text))
 
 
 def test_a_signal_of_a_step_that_loses_its_race_is_reported(client: Client) -> None:

@@ -117,7 +117,7 @@ def test_each_run_gets_the_same_types_and_keys(client: Client, form: Form) -> No
             raise ValueError("again")
 
     shown = outcome(client, form(handle))
-    assert runs == [[Plan(("a",)), Plan(("b",)), {"1": [2]}, b"\xff", {"n": 1}, None]] * 2
+    assert runs == [[Plan(("a",)), Plan(("b",)), {1: (2,)}, b"\xff", {"n": 1}, None]] * 2
     assert keys[0] == keys[1] != keys[2]
     assert (len(keys), shown.usage.tokens) == (3, 15)
 

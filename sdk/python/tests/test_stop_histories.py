@@ -23,13 +23,13 @@ FOR_GOOD = "no filter"
 
 
 def tree(dice: Random, depth: int, odd: str | None) -> dict[str, Any]:
-    """The body of a task. Its last leaf has a deadline or needs a yes, if `odd` says so."""
+    """The body of a task. Its last leaf needs a yes, if `odd` says so."""
     children: list[dict[str, Any]] = []
     for left in reversed(range(dice.randint(1, 3))):
         if depth and dice.random() < 0.4:
             children.append({"queue": "work", "body": tree(dice, depth - 1, None if left else odd)})
         elif odd and not left:
-            children.append({"queue": odd, "deadline_ms": 1} if odd == "late" else {"queue": odd})
+            children.append({"queue": odd})
         else:
             children.append({"queue": dice.choice(LEAVES)})
     return {"children": children, "has_timer": dice.random() < 0.3}
@@ -60,8 +60,8 @@ class History:
         return [it.task for it in found if it.state in states or not states]
 
     def settle(self) -> None:
-        """Wait until all parents wait or have ended, and all deadlines have passed."""
-        while any(it.queue in ("work", "late") and it.state in ("ready", "leased") for it in self.client.queue.list()):
+        """Wait until all parents wait or have ended."""
+        while any(it.queue == "work" and it.state in ("ready", "leased") for it in self.client.queue.list()):
             next(self.events)
 
     def command(self, *words: Any) -> None:
@@ -130,6 +130,12 @@ class History:
             task = event.data["task"]
             assert self.stops_of(task) <= {by}, f"task {task} is back after {self.stops_of(task)}\n" + self.story()
             self.stops[task].clear()
+            for below in self.below(task):
+                self.stops[below].discard(by)
+
+    def below(self, task: int) -> list[int]:
+        children = [it.task for it in self.client.queue.list() if it.parent == task]
+        return [*children, *(it for child in children for it in self.below(child))]
 
     def story(self) -> str:
         tasks = [f"{it.task} in {it.queue} below {it.parent}: {it.state}" for it in self.client.queue.list()]
@@ -139,15 +145,12 @@ class History:
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_retry_by_a_filter_revives_nothing_that_another_has_stopped(client: Client, seed: int) -> None:
     dice = Random(seed)
-    labels, odd = dice.choice([[], ["order=1", "shop=2"]]), dice.choice([None, None, None, "late", "protected"])
+    labels, odd = dice.choice([[], ["order=1", "shop=2"]]), dice.choice([None, None, "protected"])
     client.fleet.protect("queue.push", "protected")
     client.queue.push("work", tree(dice, 2, odd), labels=labels)
     history = History(client, dice)
-    with working(client, program, strict=dice.random() < 0.5):
+    with working(client, program):
         history.settle()
-        for task in history.tasks(queue="late"):
-            if "deadline" in str(client.queue.why(task).because):
-                history.stops[task].add(FOR_GOOD)
         history.say_no()
         for _ in range(dice.randint(1, 4)):
             history.happen(dice.choice(["outage", "outage", "progress", "number", "number", "purge", "queue", *labels]))
@@ -161,7 +164,7 @@ def test_a_retry_by_label_completes_a_run_after_outages_and_its_own_cancel(clien
     dice = Random(seed)
     client.queue.push("work", tree(dice, 2, None), labels=["order=1"])
     history = History(client, dice)
-    with working(client, program, strict=dice.random() < 0.5):
+    with working(client, program):
         history.settle()
         tasks = history.tasks()
         for _ in range(dice.randint(1, 4)):
@@ -177,23 +180,17 @@ def test_a_stopped_run_resumes_without_what_was_withdrawn(client: Client, seed: 
     dice = Random(seed)
     top = client.queue.push("work", {**tree(dice, 2, None), "waits": True}).task
     history = History(client, dice)
-    with working(client, program, strict=dice.random() < 0.5):
+    with working(client, program):
         history.settle()
         task = dice.choice([it for it in history.tasks() if it != top])
         events = [[top], [task], *[[]] * dice.randint(0, 2)]
-        who = dice.choice(["customer", "operator"])
         for tasks in dice.sample(events, len(events)):
             if tasks:
-                history.stop(tasks, FOR_GOOD, "cancel", *tasks, "--as", who if tasks == [task] else "operator")
+                history.stop(tasks, FOR_GOOD, "cancel", *tasks)
             else:
                 history.happen("outage")
-        # Release 0.3 stops a whole family in that way, and gets it back.
-        children = [it.task for it in client.queue.list() if it.parent == top and it.queue != "timers"]
-        is_whole = who == "operator" and children == [task]
-        assert ("a retry can continue its children" in str(client.queue.why(top).because)) == is_whole
-        for back in [top, task] if is_whole else [top]:
-            history.stops[back].clear()
+        history.stops[top].clear()
         history.command("retry", top)
         history.settle()
         history.check("")
-        assert (client.queue.show(task).state in OPEN) == is_whole, history.story()
+        assert client.queue.show(task).state not in OPEN, history.story()

@@ -37,7 +37,7 @@ def test_a_table_has_the_methods_of_kv_and_one_grant(client: synod.Client) -> No
 def test_a_coroutine_uses_a_table_with_the_client_of_its_task(client: synod.Client) -> None:
     async def count(task: synod.AsyncTask) -> int:
         async def add() -> int:
-            return (await task.client.dht("async").increment(task.body)).value
+            return (await task.client.as_agent("counter").dht("async").increment(task.body)).value
 
         return await task.step("add", add)
 

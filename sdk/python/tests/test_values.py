@@ -14,7 +14,7 @@ from uuid import UUID
 
 import pydantic
 import pytest
-from test_replay import resumed, run, strictly, why
+from test_replay import resumed, run, why
 
 from synod import Client, PayloadError, Queue, Task
 from synod._replay import failures, results
@@ -82,19 +82,18 @@ def returning(kind: Any, value: Any) -> Any:
     return function
 
 
-def test_under_strict_every_generated_value_comes_back() -> None:
+def test_every_generated_value_comes_back() -> None:
     random = Random(1)
     for _ in range(2_000):
         value = random.choice(LEAVES)
         for _ in range(random.randint(1, 3)):
             value = random.choice(AROUND)(value)
         function = returning(random.choice([Any, type(value)]), value)
-        record = json.loads(json.dumps(results.stored(function, value, "s", True, pytest.fail)))
+        record = json.loads(json.dumps(results.stored(function, value, "s", pytest.fail)))
         assert repr(results.result(1, {"name": "s", **record}, function)) == repr(value)
 
 
-@strictly
-def test_annotated_and_large_results_come_back(client: Client, strict: bool) -> None:
+def test_annotated_and_large_results_come_back(client: Client) -> None:
     cases = [
         (Approved | Rejected, Rejected("fraud")),
         (list[Approved], [Urgent("now", 2)]),
@@ -110,14 +109,13 @@ def test_annotated_and_large_results_come_back(client: Client, strict: bool) -> 
         task.receive("delivered")
         return "".join(task.step("due", returning(set[str], set("hgfedcba"))))
 
-    assert resumed(client, handle, handle, strict=strict).result == "abcdefgh"
+    assert resumed(client, handle, handle).result == "abcdefgh"
 
 
-@strictly
-def test_a_secret_is_not_stored_silently(client: Client, strict: bool) -> None:
+def test_a_secret_is_not_stored_silently(client: Client) -> None:
     kind = Parsed[pydantic.SecretStr]
-    shown = run(client, lambda task: bool(task.step("key", returning(kind, kind(parsed="hidden")))), strict=strict)
-    assert (shown.state == "dead", "parsed is a secret" in why(client, shown.task)) == (strict, True)
+    shown = run(client, lambda task: bool(task.step("key", returning(kind, kind(parsed="hidden")))))
+    assert (shown.state == "dead", "parsed is a secret" in why(client, shown.task)) == (True, True)
 
 
 def test_a_body_that_would_change_its_class_is_refused(client: Client) -> None:
@@ -139,5 +137,5 @@ def test_a_body_that_would_change_its_class_is_refused(client: Client) -> None:
 def test_a_copy_of_an_exception_has_its_class_and_content(fail: Any, read: Any) -> None:
     with pytest.raises((OSError, KeyError, ValueError, subprocess.SubprocessError)) as raised:
         fail()
-    copy, _ = failures.copied(json.loads(json.dumps(failures.described(raised.value))))
+    copy = failures.copied(json.loads(json.dumps(failures.described(raised.value))))
     assert (type(copy), read(copy)) == (raised.type, read(raised.value))

@@ -1,8 +1,8 @@
 """Runs workers and calls in tests, with `def` and with `async def`."""
 
 import asyncio
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from threading import Thread
 from typing import Any
 
@@ -49,6 +49,13 @@ def _coroutine(body: Callable[..., Any]) -> Callable[[Any], Any]:
         return await body(task, lambda call: call)
 
     return handler
+
+
+@asynccontextmanager
+async def within(block: Any) -> AsyncIterator[Any]:
+    """Enter a block of the task in the way that its form needs."""
+    async with AsyncExitStack() as stack:
+        yield await stack.enter_async_context(block) if block._run.is_ordered else stack.enter_context(block)
 
 
 both = pytest.mark.parametrize("form", [_blocking, _coroutine], ids=["def", "async"])

@@ -40,6 +40,7 @@ from ._meter.purse import Reservation
 from ._meter.recorded import step
 from ._meter.switch import meter
 from ._record import Page, Record, Reply
+from ._replay.sagas import Saga
 from ._replay.steps import Child, StepError, Suspended, TaskCancelled
 from ._transport.events import Event, Events
 from ._transport.lease import LeaseLostError
@@ -114,6 +115,7 @@ __all__ = [
     "Reply",
     "Reservation",
     "Rule",
+    "Saga",
     "Scale",
     "SetupError",
     "StaleError",

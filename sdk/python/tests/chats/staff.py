@@ -175,7 +175,7 @@ def work(adapter: str) -> None:
     async def chat(task: synod.AsyncTask) -> str:
         return await task.ask("Which?") if task.body == "child" else await answer(task.body.strip())
 
-    @synod.worker("order", strict=True, cancel_grace=600)
+    @synod.worker("order", cancel_grace=600)
     async def order(task: synod.AsyncTask) -> None:
         async def beside() -> None:
             failure, _ = await asyncio.gather(answer(task.body), answer("refund beside"), return_exceptions=True)
@@ -211,8 +211,13 @@ def work(adapter: str) -> None:
             await task.step("ship", int)
         except Exception as error:
             is_urgent = "clash" in task.body or "overdue" in task.body
-            await (task.step("release", effect, "release", "") if is_urgent else task.ask("Undo?"))
-            await task.step("undo", bool, isinstance(error, synod.TaskCancelled))
+            shielded = task.with_options(shielded=True)
+
+            async def approve() -> None:
+                await task.ask("Undo?")
+
+            await (shielded.step("release", effect, "release", "") if is_urgent else shielded.step("approve", approve))
+            await shielded.step("undo", bool, isinstance(error, synod.TaskCancelled))
             raise
 
     synod.run()

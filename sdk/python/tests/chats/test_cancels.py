@@ -84,7 +84,7 @@ def test_a_refused_prompt_reaches_the_function(client: Client, desk: Desk) -> No
 def test_corrected_code_does_not_go_on_after_a_compensation(client: Client, desk: Desk, text: str) -> None:
     task, _ = cancel_at(client, desk, text, -1, backoff_ms=0)
     assert (books(client, task), len(desk.requests)) == (("dead", {"undo": False}), 2 * ("after" in text))
-    assert "without the recorded step `undo`" in client.queue.show(task).history[-1].reason
+    assert "without the recorded step `approve`" in client.queue.show(task).history[-1].reason
 
 
 @only("pydantic_ai", "openai_agents")

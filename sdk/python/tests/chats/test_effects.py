@@ -1,4 +1,4 @@
-"""Generated nodes without `strict`: nothing repeats a call that has read its key, and what has no effect may poll."""
+"""Generated nodes: nothing repeats a call that has read its key."""
 
 import uuid
 from collections import Counter, defaultdict
@@ -8,11 +8,9 @@ from typing import Any
 
 import pytest
 import tenacity
-from langchain.agents.middleware import ToolRetryMiddleware
 from langchain_core.runnables import RunnableLambda
 from langchain_core.tools import tool
 from langgraph.types import interrupt
-from test_durable_langgraph import handler as of_agent
 from test_langchain import agent
 from test_node_retries import POLICY, Bank, handler, single
 from test_nodes import SEEDS, answered, warnings
@@ -78,7 +76,7 @@ class Program:
 def test_no_retry_pays_twice(client: Client, seed: int) -> None:
     random = Random(seed)
     kinds = [*random.choices([*PAYMENTS, "ask"], k=random.randint(0, 3)), *random.choices(PAYMENTS)]
-    kinds.insert(place := random.randint(0, len(kinds)), error := random.choice(["poll", "error", "notified error"]))
+    kinds.insert(random.randint(0, len(kinds)), error := random.choice(["poll", "error", "notified error"]))
     program = Program(list(enumerate(kinds)))
     if is_policy := seed % 3:
         graph = single(program.node if seed % 2 else single(program.node), retry_policy=POLICY)
@@ -88,10 +86,10 @@ def test_no_retry_pays_twice(client: Client, seed: int) -> None:
         graph = single(RunnableLambda(program.node).with_retry(wait_exponential_jitter=False))
     end = answered(client, handler(graph))
     assert all(len(keys) == 1 for keys in program.keys.values()), kinds
-    if not {*kinds[:place]} & {*PAYMENTS} or error == "error":
+    if error == "error":
         assert (end.result, len(program.keys)) == (["done"], sum(kind in PAYMENTS for kind in kinds)), kinds
     elif is_policy:
-        assert (end.state, "is not tried again" in said(client, end)) == ("dead", True), kinds
+        assert (end.state, "is not tried again" in said(client, end)) == ("dead", error != "poll"), kinds
 
 
 def changing(function: Any) -> Any:
@@ -105,11 +103,11 @@ def changing(function: Any) -> Any:
     return handler(single(node))
 
 
-@pytest.mark.parametrize(("has_effect", "strict"), [(True, False), (False, True), (False, False)])
-def test_a_changed_tool_runs_again_only_without_an_effect(client: Client, has_effect: bool, strict: bool) -> None:
+@pytest.mark.parametrize("has_effect", [True, False])
+def test_a_changed_tool_does_not_run_again(client: Client, has_effect: bool) -> None:
     keys: list[object] = []
-    end = answered(client, changing(lambda: keys.append(has_effect and current_task().step_key)), strict=strict)
-    assert (end.state, len(keys)) == (("dead", 1) if has_effect or strict else ("done", 2))
+    end = answered(client, changing(lambda: keys.append(has_effect and current_task().step_key)))
+    assert (end.state, len(keys)) == ("dead", 1)
     assert "calls the tool pay again" in said(client, end)
 
 
@@ -126,10 +124,9 @@ def test_a_changed_tool_does_not_follow_one_without_a_result(client: Client, los
     end = answered(client, changing(pay))
     assert (end.state, len(keys), warnings(client, end)) == ("dead", 1, [])
     step = end.history[-1].reason.partition("--from '")[2].partition("'")[0]
-    if lost == "answer":
-        with pytest.raises(ConflictError, match="may have lost only the answer"):
-            client.queue.retry(end.task, from_=step)
-    client.queue.retry(end.task, from_=step, force=lost == "answer")
+    with pytest.raises(ConflictError, match="may have had its effect"):
+        client.queue.retry(end.task, from_=step)
+    client.queue.retry(end.task, from_=step, force=True)
     with working(client, changing(pay)):
         assert next(one for one in stops(client, end.task) if one.question).question.startswith("Go on?")
     assert len(set(keys)) == 2
@@ -149,46 +146,8 @@ def test_a_payment_that_a_deployment_leaves_out_is_reported(client: Client, chan
         interrupt("Go on?")
 
     keys, made = list[str](), list[str]()
-    end = answered(client, handler(single(node)), made.append, strict=True)
-    assert (end.state, len(keys), "without the recorded step `only tool pay" in said(client, end)) == ("dead", 1, True)
-
-
-def test_a_node_may_skip_what_its_own_books_show_as_paid(client: Client) -> None:
-    @tool
-    def pay(item: str) -> None:
-        """Pay."""
-        paid[item] = current_task().step_key
-
-    async def node(_: State) -> None:
-        for item in [one for one in "abc" if one not in paid]:
-            await pay.ainvoke({"item": item})
-            interrupt("Go on?") if item == "a" else None
-
-    paid: dict[str, str] = {}
-    assert (answered(client, handler(single(node))).state, [*paid]) == ("done", [*"abc"])
-
-
-@pytest.mark.parametrize(("has_effect", "polls"), [(False, 3), (True, 1)])
-def test_middleware_lets_a_tool_poll_unless_it_has_paid(client: Client, has_effect: bool, polls: int) -> None:
-    @tool
-    def status() -> int:
-        """Poll."""
-        calls["status"] += 1
-        return calls["status"]
-
-    async def wait() -> None:
-        await current_task().step("pay", lambda: current_task().step_key) if has_effect else None
-        if await status.ainvoke({}) < 3:
-            raise LookupError
-
-    async def ask() -> None:
-        await current_task().ask("Go on?")
-
-    calls = Counter[str]()
-    graph = agent(calls, ["wait ask"], ToolRetryMiddleware(initial_delay=0), tools=[wait, ask])
-    end = answered(client, of_agent(graph))
-    assert (calls["status"], "failed after" in end.result) == (polls, has_effect)
-    assert ("keep their results" if has_effect else "with all its calls") in said(client, end)
+    end = answered(client, handler(single(node)), made.append)
+    assert (end.state, len(keys), "(rule 6)" in said(client, end)) == ("dead", 1, True)
 
 
 @pytest.mark.parametrize("policy", [None, POLICY])
@@ -215,14 +174,6 @@ def test_tenacity_goes_on_where_no_payment_would_be_repeated(client: Client) -> 
         if len(keys) % 3:
             raise ConnectionError
 
-    async def saga() -> None:
-        await bank.step("debit")
-        try:
-            await bank.step("send", 1)
-        except ConnectionError:
-            await bank.step("refund")
-            raise
-
     async def by_tool() -> None:
         await tool(book).ainvoke({})
 
@@ -230,10 +181,8 @@ def test_tenacity_goes_on_where_no_payment_would_be_repeated(client: Client) -> 
         await bank.step("pay")
         await current_task().step("book", THRICE(book))
         await THRICE(by_tool)()
-        await THRICE(saga)()
 
     bank, keys = Bank(), list[str]()
     end = answered(client, handler(single(node)))
     assert (end.state, end.attempts, len(set(keys))) == ("done", 1, 2)
-    assert warnings(client, end) == ["`send` may have lost only its answer; check whether it had its effect"]
-    assert bank.payments() == {"pay": 1, "debit": 2, "send": 2, "refund": 1}
+    assert (warnings(client, end), bank.payments()) == ([], {"pay": 1})

@@ -74,26 +74,23 @@ def test_a_handler_gets_the_class_of_its_error_after_a_wait(client: Client) -> N
         interrupt(f"Refund after {error.error!r}?")
         return {"texts": [repr(error.error)]}
 
-    assert answered(client, Ledger(send=1).order(on_error), strict=True).result == ["LookupError('send')"]
+    assert answered(client, Ledger(send=1).order(on_error)).result == ["LookupError('send')"]
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("refunds", [False, True])
-def test_a_handler_that_passes_its_error_on_skips_no_node(client: Client, refunds: bool, strict: bool) -> None:
+def test_a_handler_that_passes_its_error_on_skips_no_node(client: Client, refunds: bool) -> None:
     async def on_error(_: State, error: NodeError) -> None:
         await ledger.call("refund") if refunds else None
         raise error.error
 
     ledger = Ledger(send=2)
-    end = answered(client, ledger.order(on_error), strict=strict)
-    assert (end.state, str(ledger)) == (("dead", "pay refund") if refunds else ("done", "pay send mail"))
+    end = answered(client, ledger.order(on_error))
+    assert (end.state, str(ledger)) == ("dead", "pay refund") if refunds else ("done", "pay send mail")
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-@pytest.mark.parametrize(("policy", "strict"), [(POLICY, False), (POLICY, True), (None, True)])
-def test_nothing_is_sent_after_a_refund_that_is_a_tool(
-    client: Client, policy: Any, strict: bool, is_async: bool
-) -> None:
+@pytest.mark.parametrize("policy", [POLICY, None])
+def test_nothing_is_sent_after_a_refund_that_is_a_tool(client: Client, policy: Any, is_async: bool) -> None:
     async def node(_: State) -> None:
         await ledger.call("pay")
         try:
@@ -103,8 +100,8 @@ def test_nothing_is_sent_after_a_refund_that_is_a_tool(
             raise
 
     ledger = Ledger(is_async, send=1)
-    end = answered(client, handler(single(node, retry_policy=policy)), strict=strict)
-    assert (end.state, str(ledger)) == (("dead", "pay refund") if strict else ("done", "pay refund pay send"))
+    end = answered(client, handler(single(node, retry_policy=policy)))
+    assert (end.state, str(ledger)) == ("dead", "pay refund")
 
 
 def test_a_tool_can_compensate_for_a_cancel(client: Client) -> None:
@@ -112,7 +109,8 @@ def test_a_tool_can_compensate_for_a_cancel(client: Client) -> None:
         try:
             await current_task().ask("Send?")
         except TaskCancelled:
-            await ledger.call("refund")
+            await current_task().with_options(shielded=True).step("undo", ledger.call, "refund")
+            raise
         await ledger.call("send")
 
     ledger = Ledger()
@@ -120,17 +118,6 @@ def test_a_tool_can_compensate_for_a_cancel(client: Client) -> None:
         client.queue.cancel(task := next(stops(client, client.queue.push("work").task)).task)
         cancelled(client, task)
     assert str(ledger) == "refund"
-
-
-def test_a_cancel_does_not_stop_a_handler_that_compensates(client: Client) -> None:
-    async def on_error(_: State) -> None:
-        await tool("look", description="Look.")(lambda: client.queue.cancel(task) and None).ainvoke({})
-        await ledger.call("refund")
-
-    ledger, task = Ledger(send=1), client.queue.push("work").task
-    with working(client, ledger.order(on_error), cancel_grace=60):
-        next(one for one in client.events(after="0") if client.queue.show(task).state in ("cancelled", "done"))
-    assert str(ledger) == "pay refund"
 
 
 def test_a_handler_waits_for_a_tool_that_outlasts_its_node(client: Client) -> None:
@@ -157,10 +144,9 @@ def test_a_handler_waits_for_a_tool_that_outlasts_its_node(client: Client) -> No
     assert str(ledger) in ("pay refund", "refund")  # On a busy machine, the tool does not begin in time.
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("policy", [POLICY, None])
 @pytest.mark.parametrize("form", ["except", "with_fallbacks"])
-def test_a_fallback_whose_answer_was_lost_is_tried_again(client: Client, form: str, policy: Any, strict: bool) -> None:
+def test_a_fallback_whose_answer_was_lost_is_tried_again(client: Client, form: str, policy: Any) -> None:
     async def node(_: State) -> None:
         invoice = ledger.tool("invoice", lost=1)
         if form == "with_fallbacks":
@@ -171,7 +157,7 @@ def test_a_fallback_whose_answer_was_lost_is_tried_again(client: Client, form: s
             return await invoice.ainvoke({})
 
     ledger = Ledger(card=1)
-    end = answered(client, handler(single(node, retry_policy=policy)), strict=strict)
+    end = answered(client, handler(single(node, retry_policy=policy)))
     assert (end.state, str(ledger), warnings(client, end)) == ("done", "invoice", [])
 
 

@@ -78,6 +78,7 @@ def test_a_running_tool_ends_when_its_sibling_fails_or_asks(client: Client, turn
             return await call(request)
         except ValueError:
             await asyncio.to_thread(client.space.show)  # So the cancel does not follow the failure at once.
+            stopped.set()
             raise
 
     async def handle(task: AsyncTask) -> Any:
@@ -180,6 +181,6 @@ def test_an_unusable_reply_in_a_tool_is_replaced_next_to_another_tool(client: Cl
     async def handle(task: AsyncTask) -> Any:
         return await task.with_options(retries=retries, backoff=0).step("agent", talk, task)
 
-    with working(client, handle, strict=True):
+    with working(client, handle):
         done = next(stops(client, client.queue.push("work", backoff_ms=0).task))
     assert (done.result, calls) == ("7 slow", {"model": 2})

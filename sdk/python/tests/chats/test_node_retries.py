@@ -64,7 +64,7 @@ def test_a_retry_keeps_payments_fallbacks_and_the_hold(client: Client, place: st
             await bank.step("mail", 2)
 
     bank, graph = Bank(), single(node if place == "node" else single(node), retry_policy=POLICY)
-    end = answered(client, handler(graph), strict=True)
+    end = answered(client, handler(graph))
     assert (end.state, end.attempts) == ("done", 1)
     assert warnings(client, end) == ["`card` may have lost only its answer; check whether it had its effect"]
     assert {name: len(keys) for name, keys in bank.keys.items()} == {"card": 1, "wire": 1, "mail": 3}
@@ -83,7 +83,7 @@ def test_a_policy_keeps_its_limit_and_its_pauses_across_replays(client: Client) 
             return await task.ask("Pay by hand?")
 
     bank, began = Bank(), dict[int, float]()
-    assert (answered(client, handle, strict=True).result, len(bank.keys["pay"]), [*began]) == ("yes", 3, [1, 2, 3])
+    assert (answered(client, handle).result, len(bank.keys["pay"]), [*began]) == ("yes", 3, [1, 2, 3])
     assert began[3] - began[2] >= 0.4
 
 
@@ -96,20 +96,19 @@ def test_a_step_keeps_its_key_after_the_timeout_of_its_node(client: Client) -> N
         await current_task().step("pay", pay)
 
     keys: list[str] = []
-    end = answered(client, handler(single(node, retry_policy=POLICY, timeout=2)), strict=True)
+    end = answered(client, handler(single(node, retry_policy=POLICY, timeout=2)))
     assert (end.state, len(keys), len(set(keys))) == ("done", 2, 1)
 
 
-@pytest.mark.parametrize("strict", [False, True])
-@pytest.mark.parametrize("why", ["a step has handled its error", "its own code has raised", "its call is final"])
-def test_what_a_replay_cannot_mend_is_not_paid_twice(client: Client, why: str, strict: bool) -> None:
+@pytest.mark.parametrize("why", ["a step has handled its error", "its call is final"])
+def test_what_a_replay_cannot_mend_is_not_paid_twice(client: Client, why: str) -> None:
     async def node(_: State) -> None:
         await bank.step("pay")
         if "final" in why:
             await bank.step("mail", 1, retries=0)
         elif bank.payments()["pay"] == 1:
             try:
-                raise ConnectionError if "handled" in why else LookupError
+                raise ConnectionError
             except ConnectionError:
                 await bank.step("refund")
                 raise
@@ -121,8 +120,8 @@ def test_what_a_replay_cannot_mend_is_not_paid_twice(client: Client, why: str, s
             raise FatalError("it has failed") from error
 
     bank = Bank()
-    end = answered(client, handle, strict=strict)
-    assert (end.state, bank.payments()["pay"]) == (("done", 2) if "handled" in why and not strict else ("dead", 1))
+    end = answered(client, handle)
+    assert (end.state, bank.payments()["pay"]) == ("dead", 1)
     assert any(why in one and "`pay`" in one for one in warnings(client, end))
 
 
@@ -162,7 +161,7 @@ def test_a_cancel_is_not_retried_and_each_parallel_node_compensates(client: Clie
 
     bank, graph = Bank(), StateGraph(State).add_node(node, retry_policy=POLICY)
     graph.add_conditional_edges(START, lambda _: [Send("node", {"texts": [own]}) for own in "012"])
-    with working(client, handler(graph.compile()), strict=True, cancel_grace=60):
+    with working(client, handler(graph.compile()), cancel_grace=60):
         next(stops(client, task := client.queue.push("work").task))
         client.queue.cancel(task)
         next(one for one in client.events(after="0") if client.queue.show(task).state == "cancelled")
@@ -200,11 +199,11 @@ def test_a_cancel_does_not_wait_for_the_pauses_of_a_policy(
             await run(single(blocking if form == "def" else awaiting, retry_policy=policy), {"texts": []})
             await task.receive("delivered")
         except TaskCancelled:
-            await bank.step("refund")
+            await bank.step("refund", shielded=True)
             raise
 
     bank, keys = Bank(), list[str]()
-    with working(client, handle, strict=True, cancel_grace=600):
+    with working(client, handle, cancel_grace=600):
         end = ended(client, client.queue.push("work", backoff_ms=0, attempts_max=4).task)
     assert (end.state, bank.payments(), len(set(keys))) == ("cancelled", {"pay": 1, "refund": 1}, 1)
     assert any("between two tries" in one for one in warnings(client, end)) == (failures > 2), warnings(client, end)
@@ -231,7 +230,7 @@ def test_a_handler_waits_for_the_step_of_a_parallel_node(client: Client) -> None
 
     began, refunded, order = threading.Event(), threading.Event(), list[str]()
     graph = StateGraph(State).add_node(paying).add_node(failing).add_edge(START, "paying").add_edge(START, "failing")
-    assert (answered(client, handle, strict=True).state, order) == ("done", ["pay", "refund"])
+    assert (answered(client, handle).state, order) == ("done", ["pay", "refund"])
 
 
 @pytest.mark.parametrize("has_equal_words", [False, True])
@@ -251,7 +250,7 @@ def test_parallel_tools_get_their_own_answers(client: Client, has_equal_words: b
 
     paid, numbers = Counter[str](), iter("012")
     graph = StateGraph(MessagesState).add_node("tools", ToolNode([pay])).add_edge(START, "tools").compile()
-    with working(client, handle, strict=True):
+    with working(client, handle):
         for end in stops(client, task := client.queue.push("work").task):
             if end.state in ("done", "dead"):
                 break
@@ -279,5 +278,5 @@ def test_a_changed_node_is_no_success(client: Client, change: str, reason: str) 
         await run(single(node, "other" if "name" in made else "only"), {"texts": []})
 
     bank, made = Bank(), set[str]()
-    end = answered(client, handle, lambda _: made.add(change), strict=True)
+    end = answered(client, handle, lambda _: made.add(change))
     assert (end.state, reason in end.history[-1].reason) == ("dead", True), end.history

@@ -195,7 +195,7 @@ def test_a_node_that_runs_again_repeats_no_call(client: Client, seed: int) -> No
     else:
         program = Program.of(random, EFFECTS + WAITS, ["busy"], "parallel")
         program.nodes[0].append((99, "interrupt"))
-    end = answered(client, program.handler(), after=program.is_answered.set, strict=True)
+    end = answered(client, program.handler(), after=program.is_answered.set)
     texts = list(map(str, program.numbers(*EFFECTS, *FLAKY)))
     assert (end.result, program.effects, warnings(client, end)) == (texts, Counter(texts), []), (program, end.history)
     assert all(len(keys) == 1 for keys in program.keys.values())
@@ -215,7 +215,7 @@ def deploy(client: Client, program: Program, step: int, question: int) -> Any:
         if words.startswith(f"Pass {question}?"):
             program.renamed = step
 
-    return answered(client, program.handler(), before, strict=True)
+    return answered(client, program.handler(), before)
 
 
 @pytest.mark.sample(8)

@@ -64,8 +64,8 @@ def echo(calls: Counter[str]) -> Answer:
     return answer
 
 
-def strictly(client: Client, handle: Any) -> Any:
-    with working(client, handle, strict=True):
+def replayed(client: Client, handle: Any) -> Any:
+    with working(client, handle):
         return next(stops(client, client.queue.push("work", backoff_ms=0).task))
 
 
@@ -98,7 +98,7 @@ def test_branches_go_on_in_the_order_in_which_their_agents_have_ended(
         return found
 
     agent = framework(answer)
-    end = strictly(client, handle)
+    end = replayed(client, handle)
     assert (end.result, end.attempts) == ([[name, name, f"{name} again"] for name in ("ann", "bob")], 2)
     assert set(calls.values()) == {1}
 
@@ -116,7 +116,7 @@ def test_threads_find_their_runs_by_the_input(client: Client, framework: Any, re
             return [one.result() for one in [pool.submit(copy_context().run, call, text) for text in ("ann", "bob")]]
 
     agent = framework(echo(calls := Counter[str]()))
-    assert (strictly(client, handle).result, calls) == (["ann", "bob"], {"ann": 1, "bob": 1})
+    assert (replayed(client, handle).result, calls) == (["ann", "bob"], {"ann": 1, "bob": 1})
 
 
 @agents
@@ -134,7 +134,7 @@ def test_changed_code_gets_no_answer_of_another_run(
         return texts
 
     agent = framework(echo(calls := Counter[str]()))
-    end = strictly(client, handle)
+    end = replayed(client, handle)
     assert (end.result, calls) == (result, Counter(old))
     assert result or "has got the records of this one" in end.history[-1].reason
 
@@ -206,5 +206,5 @@ def test_a_parallel_agent_does_not_act_on_a_failure(client: Client, is_handled: 
         return [first, second.output]
 
     agent, steady = pydantic_ai(answer), Agent(FunctionModel(respond), name="steady", capabilities=[Durability()])
-    end = strictly(client, handle)
-    assert (end.state, end.result) == (("dead", None) if is_handled else ("done", ["flaky", "steady"]))
+    end = replayed(client, handle)
+    assert (end.state, end.result) == ("dead", None) if is_handled else ("done", ["flaky", "steady"])

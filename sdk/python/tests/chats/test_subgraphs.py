@@ -48,7 +48,7 @@ def test_an_error_handler_can_ask(client: Client) -> None:
         return {"texts": [answer]}
 
     bank = Bank()
-    end = answered(client, of_graph(single(node, error_handler=handle)), strict=True)
+    end = answered(client, of_graph(single(node, error_handler=handle)))
     assert (end.result, [*map(len, bank.keys.values())]) == (["yes"], [1, 1, 1])
 
 
@@ -71,14 +71,13 @@ def test_a_task_fails_while_its_waiting_node_is_renamed(client: Client, place: s
         assert client.queue.await_(end.task, wait_ms=60_000).result == {"texts": ["yes"]}
 
 
-@pytest.mark.parametrize(("answer", "state", "booked"), [("no", "dead", 0), ("yes", "done", 1)])
-def test_a_no_is_not_lost_when_its_rule_is_removed(client: Client, answer: str, state: str, booked: int) -> None:
+def test_a_no_is_not_lost_when_its_rule_is_removed(client: Client) -> None:
     async def handle(_: AsyncTask) -> None:
         rule = middleware.HumanInTheLoopMiddleware({"book": next(rulings, False), "other": True})
         await run(agent(calls, ["book"], rule), GO)
 
     calls, rulings = Counter[str](), iter([True])
-    assert (play(client, handle, answer)[1].state, calls["book"]) == (state, booked)
+    assert (play(client, handle, "no")[1].state, calls["book"]) == ("dead", 0)
 
 
 def test_the_second_try_of_a_node_takes_its_no(client: Client) -> None:
@@ -91,8 +90,7 @@ def test_the_second_try_of_a_node_takes_its_no(client: Client) -> None:
     assert play(client, of_graph(single(node, retry_policy=POLICY)), "no")[1].result == ["no"]
 
 
-@pytest.mark.parametrize("strict", [False, True])
-def test_a_random_thread_pays_once(client: Client, strict: bool) -> None:
+def test_a_random_thread_pays_once(client: Client) -> None:
     async def handle(_: AsyncTask) -> None:
         await run(agent(calls, ["book", "ask"], tools=[ask]), GO, in_thread(uuid.uuid4()))
 
@@ -100,8 +98,8 @@ def test_a_random_thread_pays_once(client: Client, strict: bool) -> None:
         return interrupt("Go on?")
 
     calls = Counter[str]()
-    end = answered(client, handle, strict=strict)
-    assert (end.state, calls["book"]) == ("dead" if strict else "done", 1)
+    end = answered(client, handle)
+    assert (end.state, calls["book"]) == ("dead", 1)
     assert "another `thread_id`" in said(client, end)
 
 
@@ -127,7 +125,7 @@ def test_a_sub_agent_with_its_own_checkpointer(client: Client, way: str, reason:
     calls = Counter[str]()
     (sub := agent(calls, ["book"], *[APPROVAL] * (way in ("asks", "run")))).checkpointer = InMemorySaver()
     other = (lambda _: sub.update_state(in_thread("own"), GO)) if way == "changed" else len
-    end = answered(client, handler(agent(Counter(), ["delegate"], tools=[delegate])), other, strict=True)
+    end = answered(client, handler(agent(Counter(), ["delegate"], tools=[delegate])), other)
     assert (end.state, calls["book"]) == ("dead" if reason else "done", way != "asks")
     assert reason in said(client, end)
 
@@ -181,7 +179,7 @@ def test_a_removed_question_lets_nothing_run_after_a_no(client: Client, kind: st
 
     bank, asks = Bank(), iter([True])
     end = play(client, of_graph(single(node)), "no")[1]
-    assert (end.state, bank.payments(), "was not yes" in said(client, end)) == ("dead", {"look": 1}, True)
+    assert (end.state, bank.payments(), "that was answered" in said(client, end)) == ("dead", {"look": 1}, True)
 
 
 def test_a_parallel_branch_may_begin_before_its_node_takes_a_no(client: Client) -> None:
@@ -215,11 +213,11 @@ def test_a_node_asks_next_to_one_that_is_interrupted(client: Client) -> None:
 
     graph = StateGraph(State).add_node(asking).add_node("other", lambda _: {"texts": [interrupt("Send?")]})
     graph.add_edge(START, "asking").add_edge(START, "other")
-    assert answered(client, handle, strict=True).result == {"texts": ["yes", "yes"]}
+    assert answered(client, handle).result == {"texts": ["yes", "yes"]}
 
 
-@pytest.mark.parametrize(("turn", "state"), [("book", "done"), ("pay", "dead")])
-def test_invoke_in_a_coroutine_does_not_block_the_worker(client: Client, turn: str, state: str) -> None:
+@pytest.mark.parametrize("turn", ["book", "pay"])
+def test_invoke_in_a_coroutine_does_not_block_the_worker(client: Client, turn: str) -> None:
     def pay() -> None:
         current_task().step("pay", int)
 
@@ -227,7 +225,7 @@ def test_invoke_in_a_coroutine_does_not_block_the_worker(client: Client, turn: s
         agent(Counter(), [turn], tools=[pay]).invoke(GO)
 
     end = answered(client, of_graph(single(node)))
-    assert (end.state, "await `ainvoke`" in said(client, end)) == (state, True)
+    assert (end.state, "await `ainvoke`" in said(client, end)) == ("dead", True)
 
 
 @pytest.mark.parametrize("place", ["node", "tool"])
@@ -247,13 +245,11 @@ def test_a_run_inside_of_a_graph_asks_once_and_remembers_in_its_thread(client: C
     assert [first.result[0], second.result[0]] == ["1", "1" if given == "node's" else "2"]
 
 
-@pytest.mark.parametrize(
-    ("answer", "state"), [("No.", "dead"), ("reject", "dead"), ({"approved": False}, "dead"), ("blue", "done")]
-)
-def test_an_answer_to_a_removed_question_is_not_lost_in_silence(client: Client, answer: Any, state: str) -> None:
+@pytest.mark.parametrize("answer", [{"approved": False}, "blue"])
+def test_an_answer_to_a_removed_question_is_not_lost_in_silence(client: Client, answer: Any) -> None:
     asks = iter([True])
     end = play(client, of_graph(single(lambda _: interrupt("Pay?") if next(asks, False) else None)), answer)[1]
-    assert (end.state, "no longer asks" in said(client, end)) == (state, True)
+    assert (end.state, "no longer asks" in said(client, end)) == ("dead", True)
 
 
 def test_a_node_may_resume_its_sub_agent_itself(client: Client) -> None:
@@ -268,5 +264,5 @@ def test_a_node_may_resume_its_sub_agent_itself(client: Client) -> None:
 
     keys, calls = list[str](), Counter[str]()
     (sub := agent(calls, ["pay", "book"], APPROVAL, tools=[pay])).checkpointer = InMemorySaver()
-    end = answered(client, of_graph(single(node)), strict=True)
+    end = answered(client, of_graph(single(node)))
     assert (end.state, len(keys), calls["book"], said(client, end)) == ("done", 1, 1, "")

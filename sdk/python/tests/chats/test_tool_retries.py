@@ -92,7 +92,7 @@ class Program:
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_tool_that_is_tried_again_repeats_only_its_failed_call(client: Client, seed: int) -> None:
     program = Program.of(random := Random(seed))
-    end = answered(client, handler(program.graph(), random.choice(["async", "def"])), strict=True)
+    end = answered(client, handler(program.graph(), random.choice(["async", "def"])))
     expected = " ".join(["done"] * len(program.tools))
     assert (end.result, end.attempts, warnings(client, end)) == (expected, 1, []), (program, end.history)
     for number, kind, lost in (one for own in program.tools for one in own if one[1] not in ("ask", "interrupt")):
@@ -107,21 +107,19 @@ def test_parallel_tools_that_fail_together_each_get_all_their_tries(client: Clie
     assert (end.result, end.attempts) == ("done done done done", 1)
 
 
-@pytest.mark.parametrize(("way", "tries"), [("plain", 3), ("refund", 1), ("retries", 1)])
-def test_the_model_reads_of_a_tool_that_has_failed_for_good(client: Client, way: str, tries: int) -> None:
-    error = LookupError if way == "plain" else ConnectionError  # A plain payment whose answer is lost ends the attempt.
-
+@pytest.mark.parametrize("way", ["refund", "retries"])
+def test_the_model_reads_of_a_tool_that_has_failed_for_good(client: Client, way: str) -> None:
     async def order() -> None:
         await bank.step("pay")
         try:
-            await bank.step("send", 9, error, **{"retries": 0} if way == "retries" else {})
-        except error:
+            await bank.step("send", 9, ConnectionError, **{"retries": 0} if way == "retries" else {})
+        except ConnectionError:
             await bank.step("refund") if way == "refund" else None
             raise
 
     bank, retries = Bank(), middleware.ToolRetryMiddleware(initial_delay=0)
-    end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])), strict=True)
-    assert ("failed after 3" in end.result, len(bank.keys["pay"]), len(bank.keys["send"])) == (True, 1, tries)
+    end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])))
+    assert ("failed after 3" in end.result, len(bank.keys["pay"]), len(bank.keys["send"])) == (True, 1, 1)
 
 
 @pytest.mark.parametrize("error", [FatalError("fraud"), OutageError("down", 0)])
@@ -185,11 +183,11 @@ def test_a_cancel_does_not_wait_for_the_pauses_of_middleware(
                 await run(single(lambda _: graph.invoke({"messages": ["go"]}) and None), {"texts": []})
             await task.receive("delivered")
         except TaskCancelled:
-            await bank.step("refund")
+            await bank.step("refund", shielded=True)
             raise
 
     bank, keys, tasks = Bank(), list[str](), list[int]()
-    with working(client, handle, strict=True, cancel_grace=600):
+    with working(client, handle, cancel_grace=600):
         end = ended(client, client.queue.push("work", backoff_ms=0, attempts_max=4).task)
     assert (end.state, bank.payments(), len(set(keys))) == ("cancelled", {"pay": 1, "refund": 1}, 1)
     is_in_doubt = failing != "model" and len(keys) <= failures
@@ -207,15 +205,14 @@ def test_a_replay_does_not_repeat_the_pauses_of_middleware(client: Client, monke
     bank, pauses = Bank(), list[float]()
     monkeypatch.setattr("synod._adapters.graph_pauses.asyncio", SimpleNamespace(sleep=sleep))
     retries = middleware.ToolRetryMiddleware(max_retries=3, jitter=False)
-    end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])), strict=True)
+    end = answered(client, handler(agent(Counter(), ["order"], retries, tools=[order])))
     assert (end.state, pauses) == ("done", [1, 2, 4])
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("error", [LookupError, ConnectionError])
 @pytest.mark.parametrize("asks", [False, True])
 def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
-    client: Client, asks: bool, error: type[Exception], strict: bool
+    client: Client, asks: bool, error: type[Exception]
 ) -> None:
     def bill() -> None:
         """Bill."""
@@ -230,17 +227,12 @@ def test_a_monthly_tool_does_not_take_the_key_of_a_failed_month_silently(
             interrupt(f"Is month {month} over?") if asks else await current_task().sleep("month", 0)
 
     keys = list[str]()
-    end = answered(client, of_graph(single(node)), strict=strict)
-    if error is LookupError:
-        assert (end.state, len(keys), len(set(keys)), warnings(client, end)) == ("done", 4, 4, [])
-    else:
-        assert end.state == ("dead" if strict else "done")
-        assert "keeps its idempotency key" in " ".join(client.queue.why(end.task).because)
+    end = answered(client, of_graph(single(node)))
+    assert (end.state, len(keys)) == ("dead", 2)
 
 
-@pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("case", ["tool", "step", "paused", "refund", "items"])
-def test_an_edge_does_not_repeat_a_payment_after_a_lost_answer(client: Client, case: str, strict: bool) -> None:
+def test_an_edge_does_not_repeat_a_payment_after_a_lost_answer(client: Client, case: str) -> None:
     def pay(item: int) -> None:
         """Pay."""
         keys.append(current_task().step_key)
@@ -262,19 +254,18 @@ def test_an_edge_does_not_repeat_a_payment_after_a_lost_answer(client: Client, c
 
     keys, graph = list[str](), StateGraph(State).add_node(node).add_edge(START, "node")
     graph.add_conditional_edges("node", lambda state: END if "paid" in state["texts"] else "node")
-    end, is_repeat = answered(client, of_graph(graph.compile()), strict=strict), case not in ("refund", "items")
+    end, is_repeat = answered(client, of_graph(graph.compile())), case != "items"
     said = " ".join(client.queue.why(end.task).because)
-    assert ("with a new idempotency key" in said) == is_repeat
-    if strict and is_repeat:
+    assert ("is called again" in said) == is_repeat
+    if is_repeat:
         client.queue.retry(end.task)
-        with working(client, of_graph(graph.compile()), strict=True):
+        with working(client, of_graph(graph.compile())):
             assert (end.state, ended(client, end.task).state, len(set(keys))) == ("dead", "dead", 1)
     else:
         assert (end.state, len(set(keys)), "lost only its answer" in said) == ("done", 2, True)
 
 
-@pytest.mark.parametrize("strict", [False, True])
-def test_middleware_does_not_let_a_strict_model_pay_again(client: Client, strict: bool) -> None:
+def test_middleware_does_not_let_a_model_pay_again(client: Client) -> None:
     def pay() -> str:
         """Pay."""
         keys.append(current_task().step_key)
@@ -288,14 +279,14 @@ def test_middleware_does_not_let_a_strict_model_pay_again(client: Client, strict
         return ToolMessage("failed", tool_call_id=request.tool_call["id"])
 
     keys = list[str]()
-    graph = agent(Counter(), ["pay"] if strict else ["pay", "pay"], middleware.wrap_tool_call(catch), tools=[pay])
-    end = answered(client, handler(graph, "async"), strict=strict)
-    assert (end.state, len(keys), len(set(keys))) == ("done", 2, 1 if strict else 2), end.history
-    assert ("with a new idempotency key" in " ".join(warnings(client, end))) != strict
+    graph = agent(Counter(), ["pay"], middleware.wrap_tool_call(catch), tools=[pay])
+    end = answered(client, handler(graph, "async"))
+    assert (end.state, len(keys), len(set(keys))) == ("done", 2, 1), end.history
+    assert not warnings(client, end)
 
 
-@pytest.mark.parametrize("said", ["Error: no answer", {"ok": False}, "step", "Error: card declined", "paid"])
-def test_a_strict_model_does_not_repeat_a_tool_that_has_told_it_of_a_lost_answer(client: Client, said: Any) -> None:
+@pytest.mark.parametrize("said", ["step", "paid"])
+def test_a_model_does_not_repeat_a_tool_that_has_told_it_of_a_lost_answer(client: Client, said: Any) -> None:
     async def pay() -> Any:
         """Pay."""
         if said != "step":
@@ -305,10 +296,10 @@ def test_a_strict_model_does_not_repeat_a_tool_that_has_told_it_of_a_lost_answer
         return "done"
 
     bank = Bank()
-    end = answered(client, handler(agent(Counter(), ["pay", "pay"], tools=[pay]), "async"), strict=True)
-    is_clear = said in ("Error: card declined", "paid")
+    end = answered(client, handler(agent(Counter(), ["pay", "pay"], tools=[pay]), "async"))
+    is_clear = said == "paid"
     assert (end.state, bank.payments()) == (("done", {"pay": 2}) if is_clear else ("dead", {"pay": 1}))
-    assert ("with a new idempotency key" in " ".join(client.queue.why(end.task).because)) != is_clear
+    assert ("is called again" in " ".join(client.queue.why(end.task).because)) != is_clear
 
 
 @pytest.mark.parametrize("place", ["agent", "tool"])
@@ -323,7 +314,7 @@ def test_with_retry_repeats_no_payment(client: Client, place: str) -> None:
         await inner.with_retry(wait_exponential_jitter=False).ainvoke({"messages": ["go"]})
 
     bank = Bank()
-    end = answered(client, of_graph(single(node)), strict=True)
+    end = answered(client, of_graph(single(node)))
     assert (end.state, end.attempts, bank.payments()) == ("done", 1 + (place == "agent"), {"pay": 1, "send": 1})
 
 
@@ -336,7 +327,7 @@ def test_the_steps_of_parallel_nodes_do_not_handle_each_others_errors(client: Cl
 
     bank, graph = Bank(), StateGraph(State).add_node(node, retry_policy=POLICY)
     graph.add_conditional_edges(START, lambda _: [Send("node", {"texts": [own]}) for own in "012345"])
-    end = answered(client, of_graph(graph.compile()), strict=True)
+    end = answered(client, of_graph(graph.compile()))
     assert (end.state, [*bank.payments().values()]) == ("done", [1] * 12), end.history
 
 
@@ -348,7 +339,7 @@ def test_a_policy_repeats_a_failure_inside_of_a_step(client: Client) -> None:
         await current_task().step("outer", outer)
 
     bank = Bank()
-    end = answered(client, of_graph(single(node, retry_policy=POLICY)), strict=True)
+    end = answered(client, of_graph(single(node, retry_policy=POLICY)))
     assert (end.state, end.attempts, len(bank.keys["pay"])) == ("done", 1, 3)
 
 
@@ -366,18 +357,17 @@ def test_a_handler_waits_for_a_step_that_outlasts_its_node(client: Client) -> No
         await current_task().step("refund", lambda: order.append("refund") or refunded.set())
 
     timed_out, refunded, order = threading.Event(), threading.Event(), list[str]()
-    answered(client, of_graph(single(node, timeout=2, error_handler=refund)), strict=True)
+    answered(client, of_graph(single(node, timeout=2, error_handler=refund)))
     assert order in (["pay", "refund"], ["refund"])  # On a busy machine, the step does not begin in time.
 
 
-@pytest.mark.parametrize(("said", "end"), [("The bank is silent", ("dead", 1)), ("Card declined", ("done", 2))])
-def test_a_tool_exception_does_not_let_a_strict_model_pay_again(client: Client, said: str, end: Any) -> None:
+def test_a_tool_exception_does_not_let_a_model_pay_again(client: Client) -> None:
     def pay() -> str:
         """Pay."""
         keys.add(current_task().step_key)
-        raise ToolException(said)
+        raise ToolException("The bank is silent")
 
     keys, paying = set[str](), tool(pay)
     paying.handle_tool_error = True
     graph = agent(Counter(), ["pay", "pay"], tools=[paying])
-    assert (answered(client, handler(graph, "async"), strict=True).state, len(keys)) == end
+    assert (answered(client, handler(graph, "async")).state, len(keys)) == ("dead", 1)

@@ -56,12 +56,15 @@ class Order:
         def send() -> None:
             """Send."""
 
+        async def undo() -> None:
+            await WAYS[self.way](unpack)
+            await WAYS[self.way](refund)
+
         await current_task().step("pay", lambda: self.client.queue.cancel(current_task().id) and None)
         try:
             await WAYS[self.way](send)
         except TaskCancelled:
-            await WAYS[self.way](unpack)
-            await WAYS[self.way](refund)
+            await current_task().with_options(shielded=True).step("undo", undo)
             raise
 
     def handler(self, place: str) -> Any:
@@ -90,12 +93,11 @@ PAIRS = [*itertools.product(["tool", "step"], PLACES), *zip([*WAYS][2:], PLACES,
 
 @pytest.mark.parametrize(("way", "place"), PAIRS)
 def test_a_refund_after_a_cancel_is_tried_until_it_succeeds(client: Client, way: str, place: str) -> None:
-    for strict in (False, True):
-        order = Order(client, way)
-        with working(client, order.handler(place), strict=strict, cancel_grace=600):
-            end = ended(client, client.queue.push("work", "go", backoff_ms=0).task)
-        said = strict, client.queue.why(end.task).because
-        assert (end.state, len(order.refunds), len(set(order.refunds)), order.fallbacks) == ("cancelled", 4, 1, 0), said
+    order = Order(client, way)
+    with working(client, order.handler(place), cancel_grace=600):
+        end = ended(client, client.queue.push("work", "go", backoff_ms=0).task)
+    said = client.queue.why(end.task).because
+    assert (end.state, len(order.refunds), len(set(order.refunds)), order.fallbacks) == ("cancelled", 4, 1, 0), said
 
 
 @pytest.mark.parametrize("way", ["with_retry", "tenacity"])

@@ -73,7 +73,7 @@ def test_a_block_has_its_key_in_each_try_and_then_frees_it(client: Client, form:
                 await wait(steps.step("outer", form({"nested": nested, "tool": agent}.get(around, block)), task))
         await wait(task.ask("Go on?"))
 
-    with working(client, form(handler), strict=True):
+    with working(client, form(handler)):
         for has_steps, fails, times in itertools.product([True, False], ["read", "write", "check"], [1, 2]):
             if around == "attempt" and (fails == "check" or not has_steps):  # Those are effects outside of a step.
                 continue
@@ -114,10 +114,11 @@ def test_no_step_of_a_block_begins_after_its_release(client: Client, form: Form,
 
     with working(client, form(handler)):
         shown = ended(client, task := client.queue.push("work", backoff_ms=0).task)
+        assert (shown.state, writes) == ("dead", [True])
+        client.queue.retry(task, force=True)
         if reads:
-            assert (shown.state, writes) == ("dead", [True])
-            assert f"synod queue retry {task} --from account" in shown.history[-1].reason
-            client.queue.retry(task, from_="account")
+            assert f"synod queue retry {task} --from account" in ended(client, task).history[-1].reason
+            client.queue.retry(task, from_="account", force=True)
         assert (ended(client, task).state, writes) == ("done", [True, True])
 
 
@@ -135,9 +136,9 @@ def test_a_step_that_times_out_frees_its_key(client: Client, form: Form, monkeyp
             await wait(task.with_options(timeout=1).step("book", form(block), task))
         over.set()
         async with task.hold("account", timeout=20):
-            await wait(task.step("undo", int))
+            await wait(task.with_options(shielded=True).step("undo", int))
 
-    with working(client, form(handler), strict=True):
+    with working(client, form(handler)):
         assert ended(client, client.queue.push("work", attempts_max=1).task).state == "done"
 
 
@@ -169,7 +170,7 @@ def test_a_branch_gets_the_key_of_one_that_has_failed(client: Client) -> None:
         branches = [block(task), task.step("inner", block, task), block(task)]
         return [type(one).__name__ for one in await asyncio.gather(*branches, return_exceptions=True)]
 
-    with working(client, handler, strict=True):
+    with working(client, handler):
         assert client.queue.await_(client.queue.push("work").task, wait_ms=20_000).result == ["ValueError"] * 3
 
 
@@ -182,10 +183,10 @@ def test_no_retry_begins_inside_of_a_block(client: Client) -> None:
 
     with working(client, lambda task: [task.step("book", book, task), task.step("mail", int)]):
         ended(client, task := client.queue.push("work").task)
-        with pytest.raises(synod.Refusal, match="--from 'account' --occurrence 1 --inside 'book#1'"):
-            client.queue.retry(task, from_="write", inside="book#1")
-        for step, inside, force in [("mail", None, False), ("account", "book#1", False), ("write", "book#1", True)]:
-            client.queue.retry(task, from_=step, inside=inside, force=force)
+        with pytest.raises(synod.Refusal, match="--from 'book#1/account#1'"):
+            client.queue.retry(task, from_="book#1/write#1")
+        for step, force in [("mail", False), ("book#1/account#1", False), ("book#1/write#1", True)]:
+            client.queue.retry(task, from_=step, force=force)
             assert ended(client, task).state == "done"
     assert writes == [True, True, False]
 
@@ -213,13 +214,11 @@ def test_a_task_that_has_died_in_a_block_does_not_go_on_with_what_it_has_read(cl
         task = client.queue.push("work", how, attempts_max=1).task
         assert ended(client, task).state == "dead"
         if how in ("from", "force"):
-            with pytest.raises(synod.Refusal, match="--from 'account' --occurrence 2`"):
+            with pytest.raises(synod.Refusal, match="--from 'account#2'`"):
                 client.queue.retry(task)
-        client.queue.retry(
-            task, **{"from": {"from_": "account", "occurrence": 2}, "force": {"force": True}}.get(how, {})
-        )
+        client.queue.retry(task, **{"from": {"from_": "account#2"}, "force": {"force": True}}.get(how, {}))
         shown = ended(client, task)
-    assert "has lost the key `account`" in shown.history[-1].reason if how == "child" else shown.state == "done"
+    assert shown.state == ("dead" if how == "child" else "done")
     expected = {"from": "read write read write", "force": "read write write", "child": "read write"}
     assert books == ["pay", *expected.get(how, "write write").split()]
 
@@ -276,19 +275,16 @@ def test_threads_that_could_swap_their_holds_are_told_to_use_steps(client: Clien
 
 
 @both
-@pytest.mark.parametrize("has_failed", [False, True])
-def test_a_cancel_does_not_take_the_hold_of_a_compensation(client: Client, form: Form, has_failed: bool) -> None:
+def test_a_cancel_does_not_take_the_hold_of_a_compensation(client: Client, form: Form) -> None:
     books = list[str]()
 
     async def handler(task: Any, wait: Any) -> None:
-        with suppress(ValueError):
-            await wait(task.step("ship", int, "none" if has_failed else "1"))
-        steps = task.with_options(shielded=not has_failed)
+        steps = task.with_options(shielded=True)
         await wait(steps.step("refund", lambda: client.queue.cancel(task.id).index))
         async with steps.hold("account"):
             await wait(steps.step("restock", books.append, "restock"))
 
-    with working(client, form(handler), strict=True, cancel_grace=600):
+    with working(client, form(handler), cancel_grace=600):
         ended(client, client.queue.push("work").task)
     assert books == ["restock"]
 
@@ -319,8 +315,8 @@ def test_a_tool_that_waits_for_the_key_of_a_failed_sibling_gets_it_in_the_next_t
 
 
 def test_the_example_of_the_manual_loses_no_update_and_has_rising_fences(client: Client) -> None:
-    page = (Path(__file__).parents[4] / "docs/reference/interfaces/steps.md").read_text()
-    example, writes = dedent(page.partition("## Exclusive keys")[2].split("\n\n")[2]), [(5, 0)]
+    page = (Path(__file__).parents[4] / "docs/reference/interfaces/exclusive-keys.md").read_text()
+    example, writes = dedent(page.split("\n\n")[2]), [(5, 0)]
     stock = SimpleNamespace(read=lambda _: writes[-1][0], write=lambda *own: writes.append(own))
     with working(client, lambda task: exec(example, {"task": task, "stock": stock}), concurrency=5):
         for task in [client.queue.push("work").task for _ in range(5)]:
@@ -341,7 +337,7 @@ def test_a_timeout_that_nothing_has_handled_is_followed_by_a_new_wait(client: Cl
         except TimeoutError:
             client.queue.cancel(holder)
             if by == "handler":
-                await wait(task.step("refund", int))
+                await wait(task.with_options(shielded=True).step("refund", int))
             raise
 
     async def tries(task: Any, wait: Any) -> None:
@@ -368,9 +364,8 @@ def test_a_key_stays_while_a_branch_ends_its_work_under_another(client: Client) 
             await task.step(f"write {key}", lambda: int(next(values, 1)))
 
     async def handler(task: Any) -> None:
-        for error in filter(
-            None, await asyncio.gather(block(task, "a", 1), block(task, "b", 9), return_exceptions=True)
-        ):
+        branches = [task.step(key, block, task, key, reads) for key, reads in (("a", 1), ("b", 9))]
+        for error in filter(None, await asyncio.gather(*branches, return_exceptions=True)):
             raise error
 
     with working(client, handler):
@@ -416,7 +411,7 @@ def test_a_retry_knows_a_block_that_an_error_has_left_and_one_with_a_child(clien
 
 
 @both
-@pytest.mark.parametrize("options", [{}, {"strict": True, "cancel_grace": 600}], ids=["default", "saga"])
+@pytest.mark.parametrize("options", [{}, {"cancel_grace": 600}], ids=["default", "saga"])
 def test_the_printed_retry_of_a_failed_refund_repeats_only_that(client: Client, form: Form, options: Any) -> None:
     books = list[str]()
 
@@ -438,7 +433,7 @@ def test_the_printed_retry_of_a_failed_refund_repeats_only_that(client: Client, 
 
     with working(client, form(handler), **options):
         ended(client, task := client.queue.push("work").task)
-        with pytest.raises(synod.Refusal, match="--from 'sender' --occurrence 1`"):
+        with pytest.raises(synod.Refusal, match="--from 'sender'`"):
             client.queue.retry(task)
         client.queue.retry(task, from_="sender")
         assert (ended(client, task).state, books) == ("done", ["debit", "receiver", "sender", "sender"])
@@ -452,8 +447,8 @@ def test_no_grace_period_runs_while_a_refund_waits_for_its_key(client: Client) -
         task.step("pay", lambda: client.queue.cancel(task.id).index)
         with pytest.raises(synod.TaskCancelled):
             task.receive("go")
-        with task.hold("account"):
-            task.step("refund", books.append, "refund")
+        with (shielded := task.with_options(shielded=True)).hold("account"):
+            shielded.step("refund", books.append, "refund")
 
     with working(client, handler, cancel_grace=600):
         task = client.queue.push("work").task
@@ -465,13 +460,13 @@ def test_no_grace_period_runs_while_a_refund_waits_for_its_key(client: Client) -
 
 
 @pytest.mark.parametrize("key", ["account", "work/turn/3"])
-@pytest.mark.parametrize("before", ["nothing", "timeout", "release"])
+@pytest.mark.parametrize("before", ["nothing", "timeout"])
 @pytest.mark.parametrize("is_nested", [False, True])
 def test_each_refused_retry_prints_one_that_repeats_the_block(
     client: Client, key: str, before: str, is_nested: bool
 ) -> None:
     holders = [client.queue.push("others", exclusive=key).task] if before == "timeout" else []
-    errors = {"read": OSError("down") if before == "release" else None, "write": synod.FatalError("down")}
+    errors = {"write": synod.FatalError("down")}
     books = list[tuple[str, bool]]()
 
     def effect(name: str) -> None:
@@ -485,18 +480,17 @@ def test_each_refused_retry_prints_one_that_repeats_the_block(
                 for name in ("read", "write"):
                     task.step(name, effect, name)
         except OSError:
-            client.queue.cancel(holders) if holders else task.step("notify", int)
+            client.queue.cancel(holders)
             raise
 
     with working(client, (lambda task: task.step("book", block, task)) if is_nested else block):
         task = client.queue.push("work", backoff_ms=0).task
         assert ended(client, task).state == "dead"
         assert "has lost the key" in str(client.queue.why(task).because)
-        for refused in ({}, {"from_": "write", "inside": "book#1" if is_nested else None}):
-            with pytest.raises(synod.Refusal, match=f"--from '{key}' --occurrence 1") as refusal:
+        for refused in ({}, {"from_": "book#1/write#1" if is_nested else "write"}):
+            with pytest.raises(synod.Refusal, match="--from '") as refusal:
                 client.queue.retry(task, **refused)
-            inside = str(refusal.value).partition("--inside '")[2].partition("'")[0]
-            client.queue.retry(task, from_=key, inside=inside or None)
+            client.queue.retry(task, from_=str(refusal.value).partition("--from '")[2].partition("'")[0])
             assert ended(client, task).state == "done"
     assert books == [(name, True) for name in ("read", "read", "write", "read", "write")]
 

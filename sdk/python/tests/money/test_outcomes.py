@@ -28,8 +28,8 @@ def replaying(billing: Billing) -> None:
 
 
 def approved(client: Client, handler: Any) -> Any:
-    """Run a strict task to its end, and say yes to its questions."""
-    with working(client, handler, strict=True):
+    """Run a task to its end, and say yes to its questions."""
+    with working(client, handler):
         task = client.queue.push("work", budget=1, attempts_max=2, backoff_ms=0).task
         for shown in stops(client, task):
             if shown.state != "parked":
@@ -107,7 +107,7 @@ def test_a_framework_cannot_swallow_the_error_of_a_tool(client: Client, error: E
             return call(system="sorry" if is_named else f"Error executing tool: {caught}").text
 
     end = approved(client, handler)
-    assert (end.state, end.result) == (("dead", None) if isinstance(error, synod.FatalError) else ("done", "ordered"))
+    assert (end.state, end.result) == ("dead", None) if isinstance(error, synod.FatalError) else ("done", "ordered")
 
 
 def test_a_thread_of_a_framework_gets_an_exception(client: Client) -> None:

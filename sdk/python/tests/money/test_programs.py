@@ -224,19 +224,14 @@ def test_a_replay_lets_the_same_call_lose_a_race(client: Client, billing: Billin
     assert (len(billing.bill), booked.estimated.tokens < 2_000) == (3, True)
 
 
-@pytest.mark.parametrize("is_followed", [False, True])
-def test_a_failure_that_ends_the_attempt_is_not_replayed(client: Client, billing: Billing, is_followed: bool) -> None:
+def test_a_failure_that_ends_the_attempt_is_not_replayed(client: Client, billing: Billing) -> None:
     synod.meter(replay=True)
 
     def handler(_: Task) -> None:
-        try:
-            openai.OpenAI(max_retries=1).chat.completions.create(**fields("flaky"))
-        finally:
-            if is_followed:
-                call()
+        openai.OpenAI(max_retries=1).chat.completions.create(**fields("flaky"))
 
     ran(client, handler, attempts_max=2)
-    assert len(billing.bill) == 1 + is_followed
+    assert len(billing.bill) == 1
 
 
 def test_the_cost_of_a_step_counts_while_it_runs_and_once(client: Client) -> None:

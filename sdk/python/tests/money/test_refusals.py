@@ -67,7 +67,7 @@ def test_it_compensates(
                     await wait(task.step("agent", lambda *seeds: think(task, *seeds), *seeds))
             await wait(task.step("ship", books.append, "ship"))
         except synod.TaskCancelled:
-            await wait(task.step("refund", books.append, "refund"))
+            await wait(task.with_options(shielded=True).step("refund", books.append, "refund"))
             raise
 
     with working(client, form(order), **SAGA):
@@ -92,7 +92,7 @@ def test_parallel_calls_compensate_once(client: Client, billing: Billing, replay
                     pool.submit(contextvars.copy_context().run, asyncio.run, think(n)).result()
             await asyncio.gather(*(task.step("think", think, n) if shape == "steps" else think(n) for n in range(4)))
         except synod.TaskCancelled:
-            await task.step("refund", books.append, "refund")
+            await task.with_options(shielded=True).step("refund", books.append, "refund")
             raise
 
     with working(client, order, **SAGA):
@@ -122,7 +122,9 @@ def test_what_cannot_end_without_money_goes_on_with_more(client: Client, place: 
             task.step("ship", books.append, "ship")
         except synod.TaskCancelled:
             if place != "nothing to undo":
-                task.step("refund", lambda: think(place == "in the compensation") or books.append("refund"))
+                task.with_options(shielded=True).step(
+                    "refund", lambda: think(place == "in the compensation") or books.append("refund")
+                )
             raise
 
     with working(client, order, **SAGA):
@@ -154,7 +156,7 @@ def test_a_call_gets_the_cancel_after_the_children(client: Client, billing: Bill
             for seed in range(3):
                 model.chat.completions.create(**fields(seed=seed))
         except synod.TaskCancelled:
-            await wait(task.step("undo", books.append, "child" if task.body else "parent"))
+            await wait(task.with_options(shielded=True).step("undo", books.append, "child" if task.body else "parent"))
             raise
 
     with working(client, form(order), **SAGA):
@@ -192,7 +194,7 @@ def test_an_interrupted_step_is_undone_although_its_repeat_gets_no_money(
             undo.append("unbook")
             await wait(task.receive("visited"))
         except Exception:
-            await wait(task.step("undo", books.extend, undo))
+            await wait(task.with_options(shielded=True).step("undo", books.extend, undo))
             raise
 
     with working(client, form(order), **SAGA):
@@ -227,7 +229,7 @@ def test_a_step_that_has_reserved_nothing_gets_the_cancel_after_an_interruption(
         try:
             task.step("book", book)
         except synod.TaskCancelled:
-            task.step("refund", books.append, "refund")
+            task.with_options(shielded=True).step("refund", books.append, "refund")
             raise
 
     with working(client, order, **SAGA):

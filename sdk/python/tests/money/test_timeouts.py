@@ -33,12 +33,12 @@ def times_out_at(monkeypatch: pytest.MonkeyPatch, begun: Event) -> Event:
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-@pytest.mark.parametrize("kind", ["saga", "sub-agent", "slow tool", "no saga"])
+@pytest.mark.parametrize("kind", ["agent", "sub-agent", "slow tool"])
 def test_a_framework_stops_at_the_timeout_of_its_step(
     client: Client, billing: Billing, monkeypatch: pytest.MonkeyPatch, kind: str, is_async: bool
 ) -> None:
     synod.meter(replay=True)
-    is_awaited = kind in ("saga", "sub-agent")
+    is_awaited = kind != "slow tool"
     books, (begun, undone, ended) = list[str](), (Event() for _ in range(3))
     overdue = times_out_at(monkeypatch, begun)
     if kind == "slow tool":
@@ -72,15 +72,15 @@ def test_a_framework_stops_at_the_timeout_of_its_step(
     def plain(task: Task) -> None:
         with pytest.raises(TimeoutError):
             task.with_options(timeout=1).step("agent", top)
-        task.step("undo", undo)
+        task.with_options(shielded=True).step("undo", undo)
 
     async def awaited(task: AsyncTask) -> None:
         with pytest.raises(TimeoutError):
             await task.with_options(timeout=1).step("agent", asyncio.to_thread, top)
-        await task.step("undo", undo)
+        await task.with_options(shielded=True).step("undo", undo)
 
     pushed = client.queue.push("work", attempts_max=1).task
-    with working(client, awaited if is_async else plain, strict=kind != "no saga"):
+    with working(client, awaited if is_async else plain):
         assert next(stops(client, pushed)).state == "done", client.queue.why(pushed)
     assert (books, len(billing.bill)) == (["first", "undo"] if is_awaited else ["undo", "first"], 1)
     assert ("still running when the step around it" in str(client.queue.why(pushed))) == (kind == "slow tool")

@@ -57,7 +57,7 @@ def test_a_try_asks_again_only_for_an_answer_that_it_could_not_use(
     async def handler(task: Any, wait: Any) -> None:
         await wait(task.with_options(retries=3, backoff=backoff).step("agent", agent))
 
-    with working(client, form(handler), strict=True):
+    with working(client, form(handler)):
         for plan in itertools.product(["tool", "outage", "check"], *[["outage", "check"]] * 2):
             faults[:], books[:], paid = plan, [], len(billing.bill)
             task = client.queue.push("work", attempts_max=1).task
@@ -143,7 +143,7 @@ def test_the_caught_error_of_a_tool_lets_its_sibling_end_and_no_call_begin(
     async def handler(task: Any, wait: Any) -> list[str]:
         with pytest.raises(synod.FatalError, match="sold out"):
             await wait(task.step("agent", form(agent), task))
-        await wait(task.step("undo", books.append, "undo"))
+        await wait(task.with_options(shielded=True).step("undo", books.append, "undo"))
         return [one.name for one in client.queue.steps(task.id, all=True).steps if one.name == "late"]
 
     with pool:

@@ -52,7 +52,7 @@ def test_a_cancel_reaches_the_handler(client: Client, billing: Billing, form: Fo
             else:
                 agent()
         except synod.TaskCancelled:
-            await wait(task.step("undo", books.append, "undo"))
+            await wait(task.with_options(shielded=True).step("undo", books.append, "undo"))
             raise
 
     own = client.queue.push("work", budget=100 if end == "cancel" else 0.0001, unattended=end == "budget").task
@@ -82,7 +82,7 @@ def test_it_does_not_go_on_after_it_has_compensated(client: Client, trouble: str
                 task.step("hotel", limited)
             task.step("pay", books.append, "pay")
         except Exception:
-            task.step("undo", books.append, "undo")
+            task.with_options(shielded=True).step("undo", books.append, "undo")
             raise
 
     with working(client, lambda task: task.step("trip", trip, task) if "nested" in trouble else trip(task), **SAGA):

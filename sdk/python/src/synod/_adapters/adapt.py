@@ -69,8 +69,6 @@ class AgentRun:
     has_had_cancel: bool = False
     failed_undo: Exception | None = None
     """The failure of a call after the cancel, which has left one of its tools or nodes."""
-    shields: dict[Scope, int] = field(default_factory=dict)
-    """What they were before a failure. A framework that goes on after it does not compensate."""
     unfinished: set[Call] = field(default_factory=set)
     """The calls of the outermost run, and of all in it, that have not returned."""
 
@@ -182,7 +180,7 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None, given: Any)
     own = AgentRun(name if count == 1 else f"{name}#{count}", wants_output, scope, mark=start.mark(count))
     if outer:
         own.unfinished = outer.unfinished
-    if not scope.must_end:
+    if not scope.is_shielded:
         own.seen = outer.seen if outer else scope.seen
     token = _agent.set(own)
     try:
@@ -210,10 +208,7 @@ def agent_run(task: Task[Any], name: str, wants_output: bool | None, given: Any)
 async def whole_run(
     task: Task[Any], name: str, wants_output: bool | None, given: Any, thread: Any = None
 ) -> AsyncIterator[AgentRun]:
-    """Like `agent_run`, but in a saga it fails only when its running calls have ended, before any compensation.
-
-    Other workers get the error at once.
-    """
+    """Like `agent_run`, but it fails only when its running calls have ended, before any compensation."""
     run, outer, start = task._run, _agent.get(), _runs(task).start(name, given, thread)
     await _runs(task).await_owners(start)
     with agent_run(task, name, wants_output, start) as own:
@@ -221,7 +216,7 @@ async def whole_run(
             yield own
         except Exception:
             if not outer:
-                if timeouts.is_saga(run, run.scope) and _running(run, own):
+                if _running(run, own):
                     await on_thread(lambda: timeouts.linger(run, lambda: _running(run, own), "its agent failed"))
                 run.troubles -= {(call.scope,) for call in own.unfinished}
             raise
@@ -271,7 +266,7 @@ def _running(run: Run, agent: AgentRun) -> list[Call]:
 def cancel_of(task: Task[Any]) -> int | None:
     """Return the number of the cancel, if it is newer than the running agent."""
     agent, cancel = _agent.get(), task._run.records.by_key.get(CANCEL)
-    if not agent or not cancel or agent.seen is None or task._run.scope.must_end:
+    if not agent or not cancel or agent.seen is None or task._run.scope.is_shielded:
         return None
     return int(cancel["order"]) if agent.seen < cancel["order"] else None
 
@@ -381,9 +376,7 @@ async def tool_step(
         except Exception as error:
             note_undo(task, error) if not is_reaction else None
             raise
-        if repeats.is_left_in_doubt(scope) or (
-            scope.has_key_inside and not scope.has_undone and call.complains(result)
-        ):
+        if repeats.is_left_in_doubt(scope) or (scope.is_keyed and call.has_raised(result)):
             await on_thread(lambda: repeats.note_tool(task._run, own))
         task._count({"calls": 0 if scope.usage and scope.usage["calls"] else 1}, scope)
         return result
@@ -416,8 +409,6 @@ def _call(task: Task[Any], name: str, numbers: Numbers, *, is_reaction: bool = F
     if not is_reaction:
         _check_cancel(task)
     with run.changed:
-        if not is_reaction and (agent := _agent.get()):
-            run.scope.shield = agent.shields.pop(run.scope, run.scope.shield)
         own = run.replay.call_as(run.scope, Key(run.scope.path, "step", name, numbers.take(run.scope, name)))
     own.is_reaction = is_reaction
     return own
@@ -428,7 +419,7 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
     async def call() -> Any:
         return await body()
 
-    shield, agent = own.scope.shield, _agent.get() or AgentRun("", False)
+    agent = _agent.get() or AgentRun("", False)
     agent.unfinished.add(own)
     own.mark = agent.mark or (f"{RUN}node {nodes.node_of()}" if own.visit else None)
     try:
@@ -438,7 +429,6 @@ async def _carry_out(task: Task[Any], own: Call, body: Body, numbers: Numbers) -
             result = await _blocking_step(task, own, call)
     except BaseException as error:
         numbers.give_back(own)
-        agent.shields[own.scope] = shield
         agent.has_had_cancel |= isinstance(error, TaskCancelled)
         raise
     agent.unfinished.remove(own)

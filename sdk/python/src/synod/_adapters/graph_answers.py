@@ -6,7 +6,6 @@ It also does not look at the question. So two records say in which step a questi
 
 from __future__ import annotations
 
-import re
 import sys
 from typing import Any, NamedTuple
 
@@ -21,8 +20,6 @@ from .adapt import digest, text_of
 ADVICE = "make what it asks about in a step or in an earlier node, and change its words under a `task.version`"
 REPLAYED = ["a recorded tool has asked here"]
 """The value with which a replay draws the number of such an interrupt."""
-YES = re.compile(r"(y|yes|true|ok|approved?|accept(ed)?)\W*")
-NO = re.compile(r"(n|no|false|reject(ed)?|deny|denied|declined?|cancel|stop|respond|edit)\b")
 
 
 class Answer(NamedTuple):
@@ -58,22 +55,10 @@ def check(run: Run, config: Any) -> Any:
 
 
 def unused(config: Any) -> list[Any]:
-    """Return the answers that a node has yet to take. A yes is left out: it may have made its question needless."""
+    """Return the answers that a node has yet to take."""
     counter = getattr(config.get("__pregel_scratchpad"), "interrupt_counter", None)
     choice = getattr(counter, "draw", counter)
-    answers = [one.value for one in choice.unused()] if isinstance(choice, _Choice) else []
-    return [one for one in answers if is_denial(one) or not any(map(YES.fullmatch, _words(one)))]
-
-
-def is_denial(answer: Any) -> bool:
-    """Whether an answer refuses, or changes, what was asked for."""
-    return any(map(NO.match, _words(answer)))
-
-
-def _words(answer: Any) -> list[str]:
-    if isinstance(answer, (dict, list)):
-        return [word for one in (answer.values() if isinstance(answer, dict) else answer) for word in _words(one)]
-    return [str(answer).strip().lower()]
+    return [one.value for one in choice.unused()] if isinstance(choice, _Choice) else []
 
 
 class _Choice:
@@ -110,7 +95,7 @@ class _Choice:
             return index
         question = digest(text_of(value))
         if index < len(answers) and answers[index].question != question:
-            run.warn(
+            run.stop(
                 f"an `interrupt` has got the answer to another question, and now asks {text_of(value):.200}; {ADVICE}"
             )
             run.check()

@@ -240,7 +240,7 @@ async def _check_new(run: Run, name: str, what: str, *, has_id: bool) -> None:
         again = results.advice(run.task.id, record)
         run.abort(StepError(f"{text}; the earlier call may have had its effect; to make the new one anyway, {again}"))
     elif await stays(lambda: is_changed() or effect(), LATE):
-        run.warn(text)
+        run.stop(text)
     elif run.is_checked and (record := await stays(lambda: run.replay.expected_of(run.scope.path, node), LATE)):
         run.report_skipped(Call(key, run.scope, 0), record)
     else:
@@ -306,7 +306,7 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
     def blocks_loop(graph: _Graph) -> bool:
         """A step needs the event loop, so a call that blocks the loop cannot be one."""
         if (blocks := graph.is_this_thread() or awaited_by.loop is graph.loop) and (task := _adapt.running_task()):
-            task._run.warn(BLOCKING)
+            task._run.stop(BLOCKING)
             task._run.check()
         return blocks
 

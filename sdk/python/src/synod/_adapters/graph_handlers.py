@@ -34,7 +34,7 @@ def restore(graph: graph_nodes.Graph, writes: list[tuple[str, str, Any]]) -> Non
         if found := _records(graph.run, node)[0]:
             writes[:] = [one for one in writes if one[0] != node or one[1] not in (ERROR, SOURCE) or found[-1]]
         if found and found[-1]:
-            error = failures.copied(found[-1])[0]
+            error = failures.copied(found[-1])
             graph.handled[id(error)] = error, node
             writes[:] = [(node, ERROR, error) if one[:2] == (node, ERROR) else one for one in writes]
 

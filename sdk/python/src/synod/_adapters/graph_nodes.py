@@ -22,7 +22,7 @@ from langgraph.pregel import _retry, _runner
 from langgraph.runtime import Runtime
 
 from .._errors import FatalError, SynodError
-from .._replay import loops, nodes, reruns
+from .._replay import doubts, nodes, reruns
 from .._replay.records import RUN
 from .._replay.run import Run
 from .._replay.steps import Call, Fields, Scope, StepError, TaskCancelled
@@ -35,8 +35,8 @@ APART = "__synod_apart"
 CANNOT_ASK = (
     "a sub-agent with a `thread_id` of its own cannot ask; leave that out, or start it with `synod.langgraph.run`"
 )
-LOST_NO = (
-    "the node `{}` {} a question to which the answer was not yes; "
+LOST_ANSWER = (
+    "the node `{}` {} a question that was answered (rule 6); "
     "restore that question or the rule for that approval, and retry the task"
 )
 
@@ -92,24 +92,22 @@ class _Node:
         graph_answers.check(graph.run, task.config)
         if self.visit.outer:
             self.visit.outer.note_graph()
-        if self._has_unused_no():
-            self.visit.check = functools.partial(self._check_no, graph.run.scope)
+        if self._has_unused_answer():
+            self.visit.check = functools.partial(self._check_answers, graph.run.scope)
 
-    def _has_unused_no(self) -> bool:
-        """A strict task takes each answer but a yes for one."""
-        answers = graph_answers.unused(self.config)
-        return bool(answers and (self.graph.run.is_strict or any(map(graph_answers.is_denial, answers))))
+    def _has_unused_answer(self) -> bool:
+        return bool(graph_answers.unused(self.config))
 
-    async def _check_no(self, scope: Scope, call: Call) -> None:
+    async def _check_answers(self, scope: Scope, call: Call) -> None:
         """End the run before a new call that a person may have denied. A changed tool has its own report."""
         run, mark = self.graph.run, f"{RUN}node {self.visit.node}"
-        if call.scope is not scope or not reruns.acts(call) or not self._has_unused_no():
+        if call.scope is not scope or not reruns.acts(call) or not self._has_unused_answer():
             return
         if call.is_adapted and any(one.get("digest") == mark for _, one in run.records.all_unclaimed(scope.path)):
             return
         with run.busy():
-            if await run.blocking(lambda: lasts(self._has_unused_no, LATEST)):
-                run.abort(StepError(LOST_NO.format(self.name, f"calls `{call.key.name:.60}`, and has not asked")))
+            if await run.blocking(lambda: lasts(self._has_unused_answer, LATEST)):
+                run.abort(StepError(LOST_ANSWER.format(self.name, f"calls `{call.key.name:.60}`, and has not asked")))
         run.check()
 
     def _durable(self, policy: Any) -> Any:
@@ -153,16 +151,14 @@ class _Node:
         if self.id and (skipped := run.replay.expected_of(run.scope.path, self.id)):
             run.report_skipped(None, skipped)
         for untold in self.visit.untold.values():  # Middleware has made a message of it.
-            if loops.ends_attempt(run, untold):
+            if doubts.ends_attempt(run, untold):
                 lost = SynodError(f"a tool may have lost only its answer, so its model is not told of {untold!r:.200}")
                 lost.__cause__ = untold
                 run.abort(lost)
         if self.unanswered:
-            run.warn(CANNOT_ASK)
-        if self._has_unused_no():
-            run.abort(StepError(LOST_NO.format(self.name, "no longer asks")))
-        elif graph_answers.unused(self.config):
-            run.warn(f"the node `{self.name}` no longer asks a question, and ignores its answer; use `task.version`")
+            run.stop(CANNOT_ASK)
+        if self._has_unused_answer():
+            run.abort(StepError(LOST_ANSWER.format(self.name, "no longer asks")))
         if run.task._is_halted:
             run.check()
 

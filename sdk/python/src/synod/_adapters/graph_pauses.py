@@ -25,7 +25,7 @@ def _spans(seconds: float) -> Iterator[float] | None:
     task = _adapt.recording_task() if graph_nodes.running.get() else None
     if getattr(sys.exc_info()[1], REPLAYED, False):
         return iter(())
-    if not task or not task._terms.cancel_grace or task._run.scope.must_end:
+    if not task or not task._terms.cancel_grace or task._run.scope.is_shielded:
         return None
     is_compensation = CANCEL in task._run.records.by_key and not _adapt.cancel_of(task)
     return None if is_compensation else reruns.spans(task._run, PROBE, seconds)

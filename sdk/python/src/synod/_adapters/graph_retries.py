@@ -50,7 +50,7 @@ class Tool:
             if not _retrying.get() and not _looping.get() and (has_asked or reruns.has_waited(run, visit, error)):
                 if not is_marked(run.raised[id(error)][1]):
                     return False
-                run.warn(
+                run.stop(
                     f"`{visit.calls[0].key.name:.60}` is called again after a lost answer and a wait, and keeps its "
                     "idempotency key; give a new call other arguments, or retry with a `RetryPolicy`"
                 )
@@ -59,21 +59,18 @@ class Tool:
                 raise error
             if nodes.node_of():
                 keys = reruns.keys_of(reruns.failures_of(run, visit, error))
-                is_new = reruns.polls(run, visit, error)
-                mark = {"failure": failures.described(error), "calls": [] if is_new else keys, "is_last": is_new}
+                mark = {"failure": failures.described(error), "calls": keys}
                 with run.busy():
                     await _adapt.on_thread(lambda: run.store(reruns.mark_key(self._name, len(marks) + 1), mark))
-                if is_new:
-                    return False
                 if visit.has_graph or len(visit.calls) > 1 or not all(call.error for call in visit.calls):
                     await graph_nodes.give_back(run)
             self._failed = None
         elif self._tries < len(marks):
             self._tries += 1
-            earlier = failures.copied(marks[self._tries - 1]["failure"])[0]
+            earlier = failures.copied(marks[self._tries - 1]["failure"])
             vars(earlier)[graph_pauses.REPLAYED] = True
             raise earlier
-        elif marks and marks[-1].get("is_last"):
+        elif marks and marks[-1].get("is_last"):  # Release 0.4 has begun a new call here.
             return False
         self._tries += 1
         return True

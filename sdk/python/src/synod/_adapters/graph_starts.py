@@ -53,7 +53,7 @@ def _check_thread(graph: graph_nodes.Graph, loop: Any, place: str) -> None:
     if not (earlier := run.records.by_key.get(key)):
         run.store(key, now)
     elif earlier["result"] != now:
-        run.warn(
+        run.stop(
             "a sub-agent with a `thread_id` of its own begins again in a thread that has changed, and would repeat "
             "its calls; start it with `synod.langgraph.run`, which resumes it"
         )

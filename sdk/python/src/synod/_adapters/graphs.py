@@ -79,7 +79,7 @@ def _first_thread(task: Task[Any], agent: _adapt.AgentRun, thread: Any) -> Any:
     if not (first := run.records.by_key.get(key := Key(run.scope.path, "step", f"(thread id) {agent.name}", 1))):
         run.store(key, str(thread), agent.mark)
     elif first["result"] != str(thread):
-        run.warn("a graph has got another `thread_id` in a replay, and keeps its first; make it from `task.id`")
+        run.stop("a graph has got another `thread_id` in a replay, and keeps its first; make it from `task.id`")
         run.check()
         return first["result"]
     return thread

@@ -127,5 +127,5 @@ async def turn_of(task: Task[Any], run: str, wanted: Wanted, *, has_ended: bool 
             yield turn
         except Exception as error:
             if turn.earlier and TOO_LONG.search(str(verdict(error))):
-                task._run.warn("the conversation is too long for the model; lower `max_bytes` of `synod.History`")
+                task._run._note("the conversation is too long for the model; lower `max_bytes` of `synod.History`")
             raise

@@ -43,7 +43,7 @@ async def watching(task: Task[Any], tool: str, call: str, context: object) -> As
     if checksum(context) != before:
         await _adapt.on_thread(changed.write)
     elif changed:
-        task._run.warn(
+        task._run.stop(
             f"the tool `{tool}` has changed the context or `deps` of its agent, and the replay lacks that change; "
             "return the value from the tool, or keep it outside of the process"
         )

@@ -33,7 +33,7 @@ from agents.tool import _DEFAULT_FAILURE_HANDLED_ATTR, _FailureHandlingFunctionT
 from pydantic import TypeAdapter
 
 from .._errors import FatalError, SynodError
-from .._replay import loops
+from .._replay import doubts
 from .._replay.steps import StepError
 from .._values.tagged import pack, unpack
 from .._worker.task import Task
@@ -97,7 +97,7 @@ async def _approving(copies: _Copies, agent: Agent[Any], prompt: Any, options: d
             if (cause := error.__cause__) and (
                 isinstance(cause, (SynodError, FatalError))
                 or _adapt.is_for_worker(task, cause)
-                or loops.ends_attempt(task._run, cause)
+                or doubts.ends_attempt(task._run, cause)
             ):
                 raise cause from cause.__cause__
             raise
@@ -214,7 +214,7 @@ class _Copies:
         handled = versions.member("openai-agents", tool.on_invoke_tool, "_on_handled_error")
 
         def on_error(own: FunctionTool, error: Exception, *more: Any) -> None:
-            if _adapt.is_for_worker(self.task, error) or loops.ends_attempt(self.task._run, error):
+            if _adapt.is_for_worker(self.task, error) or doubts.ends_attempt(self.task._run, error):
                 raise error
             errors.append(error)
             handled(own, error, *more)

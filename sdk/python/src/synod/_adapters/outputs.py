@@ -37,7 +37,7 @@ async def processed(task: Task[Any], agent: str, output: Any, process: Callable[
     record = await _adapt.step(task, name, stored)
     kind, value = fresh or unpack(record)
     if kind == "lost":
-        run.warn(f"the output functions of `{agent}` run again, because {value}")
+        run.stop(f"the output functions of `{agent}` run again, because {value}")
         run.check()
         return await process(output)
     if kind != "value":

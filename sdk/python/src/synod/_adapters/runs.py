@@ -16,8 +16,7 @@ from typing import Any, NamedTuple
 from .._replay.nodes import node_of
 from .._replay.records import RUN
 from .._replay.run import Run
-from .._replay.shifts import reason_for
-from .._replay.steps import Scope, StepError, checksum
+from .._replay.steps import Scope, checksum
 from .._replay.turns import LATE, LOOK
 
 MARK = re.compile(rf"{RUN}(\w+) (\d+) (\w+) (\w+)")
@@ -75,11 +74,8 @@ class Runs:
             recorded = self._known[start.agent].setdefault(number, (start.node, start.input))
             if is_other:
                 self._displaced.add(Start(start.scope, start.agent, *recorded))
-        if start in self._displaced and self._run.records.is_out_of_turn:
-            self._run.abort(StepError(reason_for(f"the runs of `{name:.60}`", "the repeat of a failed step")))
-            self._run.check()
-        elif start in self._displaced:
-            self._run.warn(f"an earlier run of `{name}` has got the records of this one; {self._run.rule}")
+        if start in self._displaced:
+            self._run.stop(f"an earlier run of `{name}` has got the records of this one; {self._run.rule}")
             self._run.check()
         return number
 

@@ -8,7 +8,6 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .._replay import doubts
 from .._replay.calls import CONTROL
 from .._replay.threads import on_new_thread
 from .._transcript import writer
@@ -52,13 +51,9 @@ class ToolCall:
     """Whether a result only says that the call will be made later."""
     agent: str | None = None
 
-    def complains(self, result: Any) -> bool:
-        """Whether its model reads of a failure that is no refusal."""
-        outcome = {} if self.is_put_off(result) else self.outcome(result)
-        if "error.type" in outcome:  # Such as `ModelRetry` or `ToolException`.
-            return not doubts.is_refusal(outcome.get("error.message") or "")
-        said = outcome.get(writer.OUTPUT, ())
-        return any(doubts.complains(part.get("response")) for message in said for part in message["parts"])
+    def has_raised(self, result: Any) -> bool:
+        """Whether its framework has made this result of an exception, such as `ModelRetry` or `ToolException`."""
+        return not self.is_put_off(result) and "error.type" in self.outcome(result)
 
     async def told(self, task: Task[Any], body: Callable[[], Awaitable[Any]]) -> Any:
         """Call the tool and write the call, unless it has only stopped to wait."""

@@ -297,9 +297,10 @@ class Client:
         return "POST", path, (fields if isinstance(fields, str) else encode(fields)).encode(), headers
 
     def _send(
-        self, path: str, fields: dict[str, Any], patience: float | None = None, wait_ms: int = 0
+        self, path: str, fields: dict[str, Any] | str, patience: float | None = None, wait_ms: int = 0
     ) -> dict[str, Any]:
-        wait, patience = (fields.get("wait_ms") or wait_ms) / 1000, self._patience if patience is None else patience
+        wait = ((0 if isinstance(fields, str) else fields.get("wait_ms")) or wait_ms) / 1000
+        patience = self._patience if patience is None else patience
         with repeats.checked(self, path, fields) as sender, _trace.sending(self, path, fields) as span:
             request = sender._request(path, fields, span and _trace.current(self._trace))
             reply: dict[str, Any] = json.loads(self._node.send(*request, wait, patience, self._timeout))

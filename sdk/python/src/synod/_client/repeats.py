@@ -1,12 +1,13 @@
-"""Checks the commands of a step, which are sent again when the step is repeated.
+"""Gives request keys to the commands of a step, which are sent again when the step is repeated, and checks given ones.
 
-The SDK does not choose their request keys. Keys by position would drop a payment in a loop that reads what is left,
-and keys by content would pay again when the content changes. So the program chooses, and this module reports mistakes.
+The key of a command without one follows from the step, the verb and its position.
+A repeat with other content then stops the task. A key that followed from the content would pay again.
 """
 
 from __future__ import annotations
 
 import functools
+import itertools
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
@@ -40,18 +41,14 @@ def _log(text: str) -> None:
     log.warning("%s", text)
 
 
-def report(text: str, *, is_stored: bool = True) -> None:
-    """Warn, or fail the running task if it is strict."""
+def report(text: str) -> None:
+    """Stop the running task. Other work gets a warning."""
     task: Any = running_work()
     if not hasattr(task, "_terms") or task._has_ended:
         _log(text)
-    elif task._terms.strict:
-        task._run.warn(text)
-        task._run.check()
-    elif is_stored and task._step():
-        task._run.warn(text)
     else:
-        _log(text)
+        task._run.stop(text)
+        task._run.check()
 
 
 def steps_from(scope: Scope | None) -> Iterator[Scope]:
@@ -88,6 +85,13 @@ def _commands(path: str, fields: dict[str, Any]) -> list[tuple[str, dict[str, An
     return [(path.replace("/", "."), fields)]
 
 
+def _shield(path: str, fields: dict[str, Any]) -> None:
+    """Mark the pushes of a shielded step, which a cancel by label leaves."""
+    for name, own in _commands(path, fields):
+        for task in own.get("tasks", [own]) if name.startswith("queue.push") else ():
+            task["shielded"] = True
+
+
 def _check_push(client: Client, path: str, fields: dict[str, Any]) -> None:
     task = running_work()
     if not (task and task._kind == "task" and task._is_limited and client._node.is_(task._client._node)):
@@ -120,11 +124,11 @@ def _with_lasting_key(client: Client, step: Any, path: str) -> Client:
     if own == client._key and own != _key_of(step):
         report(f"step `{step.path}` uses the key of an enclosing step; read `task.step_key` in the step that sends it")
     if client._keys_of == "agent" and client._task is not None:  # The agent happens to be this worker.
-        if own and step.task._terms.strict:
+        if own:
             return client._with_own_key(client._key)
         report(
             f"a worker that is not named `{client.agent_name}` would repeat the command of step `{step.path}`; "
-            "leave out `as_agent`, or use `strict` and `task.step_key`"
+            "leave out `as_agent`, or use `task.step_key`"
         )
     return client
 
@@ -145,6 +149,18 @@ def _place(client: Client) -> tuple[object, ...]:
 
 
 @contextmanager
+def _keyed(client: Client, step: Any, verb: str) -> Iterator[Client]:
+    """Give a client with the next request key of a step. A refused command leaves its key to the next one."""
+    numbers, free = step.task._numbers_of_keys.setdefault((step, verb), (itertools.count(1), []))
+    number = free.pop() if free else next(numbers)
+    try:
+        yield client.with_options(key=f"{step.task.step_key} {verb} {number}")
+    except Refusal:
+        free.append(number)
+        raise
+
+
+@contextmanager
 def checked(client: Client, path: str, fields: dict[str, Any] | str) -> Iterator[Client]:
     """Check a request, and give the client that sends it."""
     if client._parent is None and path in ("queue/push", "queue/push_all", "txn") and not isinstance(fields, str):
@@ -152,16 +168,16 @@ def checked(client: Client, path: str, fields: dict[str, Any] | str) -> Iterator
     if not (step := _step(client)) or client._keys_of == "sdk" or isinstance(fields, str):
         yield client
         return
+    if step.is_shielded:
+        _shield(path, fields)
     commands = _commands(path, fields)
     adding = next((name for name, _ in commands if name in ADDING), None)
     what = f"`{adding or path.replace('/', '.')}` in step `{step.call and step.call.key.name}`"
     if adding and not client._key and not any(_is_guarded(own) for _, own in commands):
-        report(
-            f"{what} has no request key, so a repeated step would carry it out again; "
-            "use `task.client.with_options(key=task.step_key)`, or `task.spawn` for a task",
-            is_stored=False,
-        )
-    if adding and client._key and client._task is None and client._keys_of == "worker":
+        with _keyed(client, step, adding) as keyed, checked(keyed, path, fields) as sender:
+            yield sender
+        return
+    if adding and client._key and (client._task is None or client._table) and client._keys_of == "worker":
         report(f"in another space, the request key of {what} depends on the name of the worker; add `as_agent(NAME)`")
     try:
         yield _with_lasting_key(client, step, path) if client._key else client

@@ -144,7 +144,7 @@ class Answer(Memo):
             return None
         self._count_failure(self.record)
         self.give_back()
-        error = failures.copied(own)[0] if "classes" in own else None
+        error = failures.copied(own) if "classes" in own else None
         if error and "status" not in own:
             raise error
         at_once = {"retry-after-ms": "1"} if self._tries < own["tries"] else {}

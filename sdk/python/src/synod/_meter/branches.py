@@ -88,7 +88,7 @@ class Branches:
             if coroutine() and self._names & others.keys():  # It cannot wait for them.
                 break
             if coroutine() or time.monotonic() > end:
-                run.warn(f"other branches than before call `{name}`, and may swap its results; give each its own input")
+                run.stop(f"other branches than before call `{name}`, and may swap its results; give each its own input")
                 key = min(others.values())
                 break
             run.changed.wait(LOOK)

@@ -28,22 +28,17 @@ BLOCKED = 2.0
 """An event loop that has not answered after this many seconds may be waiting for the thread that asks."""
 
 
-def due(run: Run, call: Call, seen: int) -> Fields | None:
+def due(run: Run, call: Call) -> Fields | None:
     """Return the record of the cancel, if a call without an outcome gets it."""
     cancel = run.records.by_key.get(CANCEL)
-    return cancel if cancel and seen < cancel["order"] and not _is_exempt(run, call) else None
+    return cancel if cancel and not _is_exempt(run, call) else None
 
 
-def has_reached(run: Run, scope: Scope) -> bool:
-    """Whether a scope has had an outcome since the cancel, which a framework may have caught."""
-    return bool(scope.seen >= run.records.by_key.get(CANCEL, {}).get("order", sys.maxsize))
-
-
-def check(run: Run, call: Call, seen: int, *, is_request: bool) -> None:
+def check(run: Run, call: Call, *, is_request: bool) -> None:
     """Raise an exception unless the call may begin."""
     if (timeouts.barrier(call) or not call.is_of_tool) and timeouts.cut_off(call.scope):
         raise given_up(call)
-    if cancel := due(run, call, seen):
+    if cancel := due(run, call):
         call.scope.seen = max(call.scope.seen, cancel["order"])
         call.scope.is_refused |= is_request
         raise _passed_on(calls.cancelled(run)) if is_request else calls.cancelled(run)
@@ -61,7 +56,7 @@ def refusal(run: Run, scope: Scope, why: str, estimate: Fields) -> Exception:
     order = run.records.by_key.get(CANCEL, {}).get("order", sys.maxsize)
     if scope.call and scope.seen <= run.resumed_at < order:
         _check_repeat(run, scope.call.key.name, why, estimate)
-    if scope.must_end or (scope.seen >= order and not scope.is_refused):
+    if scope.is_shielded:
         return _passed_on(FatalError(why))
     for _, later in run.records.all_unclaimed(scope.path):
         if is_acted_on(later) and later["number"] < order:

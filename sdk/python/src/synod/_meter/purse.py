@@ -111,7 +111,7 @@ class Purse:
             return
         block._note_step(is_replayed=bool(run.records.outcome(call)))
         if not call.work and not block._is_settled:
-            run.warn(f"`task.reserve` around the wait for `{call.key.name:.60}` counts again; reserve inside of a step")
+            run.stop(f"`task.reserve` around the wait for `{call.key.name:.60}` counts again; reserve inside of a step")
 
     def note_wait(self, own: Reservation, *, waits: bool = True, for_person: bool = False) -> None:
         """Stop the clocks of the steps around a call that waits, or let them go on."""

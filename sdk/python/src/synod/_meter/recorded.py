@@ -61,10 +61,7 @@ class Memo:
             self._turns = run.turns.get(scope.path) or run.turns.setdefault(scope.path, Turns(run.records, scope.path))
         self._call, self._made = Call(self._key, scope, scope.seen), time.monotonic()
         self._seen = max(run.records.highest, run.newest_order)
-        self._call.is_shielded = scope.must_end or (scope.is_shielded and not cancels.has_reached(run, scope))
-        self._call.must_end = scope.must_end
-        self._handled = scope.seen
-        """A cancel with a number up to this one does not stop it."""
+        self._call.is_shielded = scope.is_shielded
         record = run.records.by_key.get(self._key)
         self.record = record if record and not record.get("reopened") and not is_stale(record) else None
         if block := covering.get():
@@ -108,14 +105,14 @@ class Memo:
                 step.call.is_of_tool = False
             while not barrier.is_set():
                 yield LOOK
-        elif cancel := cancels.due(self._run, self._call, self._handled):
+        elif cancel := cancels.due(self._run, self._call):
             yield from self._turns.pauses(self._key, {**cancel, "digest": Turns.MARK, "input": 0})
             yield LOOK
             while not self._run.is_over and any(n < cancel["order"] for n, _ in self._run.replay.ready.copy().values()):
                 yield LOOK
 
     def check_cancel(self) -> None:
-        cancels.check(self._run, self._call, self._handled, is_request=not isinstance(self, _Tool))
+        cancels.check(self._run, self._call, is_request=not isinstance(self, _Tool))
 
     def _deliver_failure(self, record: Fields) -> None:
         """Let the next calls say that they follow it."""
@@ -141,14 +138,13 @@ class Memo:
         if self.record["state"] != "failed":
             self._purse.swallowed.succeeded(self._key)
             return results.result(self._run, self.record, function)
-        error = failures.copied(results.result(self._run, self.record))[0]
+        error = failures.copied(results.result(self._run, self.record))
         self._passes_on(error, self.record)
         raise error
 
     def _passes_on(self, error: BaseException, record: Fields) -> None:
         self._run.raised[id(error)] = error, record
         self._deliver_failure(record)
-        self._call.scope.raise_shield()
         if isinstance(error, Exception) and is_for_worker(error):
             self._purse.swallowed.add(self._key, error, words(str(error)))
 
@@ -229,7 +225,7 @@ class Memo:
             check_run(self._run)
             raise cancels.given_up(self._call)
         try:
-            self.write(results.stored(function, value, self._key.name, True, self._run.warn))
+            self.write(results.stored(function, value, self._key.name, self._run.stop))
         except Exception as error:
             self._run.abort(error)
             self._end()
@@ -245,7 +241,7 @@ class _Tool(Memo):
         # Frameworks make several tools from one class, and give each a name.
         content = [label, given] if isinstance(label := getattr(owner, "name", None), str) else given
         super().__init__(place, name, json.dumps(content, default=_data, skipkeys=True).encode())
-        self._name, self._given, self._call.is_shielded = function.__name__, given, self._call.scope.shields(self._key)
+        self._name, self._given = function.__name__, given
         self._label = label if isinstance(label, str) else self._name
         self._replies = self._run.task._transcript.replies.copy() if place.is_metered else None
         self._call.is_of_tool = self._call.scope.is_of_tool and not self._is_asked

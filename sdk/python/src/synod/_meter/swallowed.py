@@ -41,7 +41,7 @@ def pass_on(run: Run, scope: Scope, error: Exception, path: str) -> None:
         return
     step = next((one for one in steps_from(scope) if one.call and one.call.work), None)
     is_fatal = isinstance(error, FatalError)
-    if step and (timeouts.is_saga(run, step) if is_fatal else step.has_retries):
+    if step and (is_fatal or step.has_retries):
         step.failure = error
         timeouts.cut_off(scope)
         return
@@ -112,7 +112,7 @@ class Swallowed:
         """Report those that a function has returned without, unless a step has dealt with them."""
         for key, trouble in self._open.copy().items():
             if not key.inside:
-                (run.warn if key == self._cut else run._note)(
+                (run.stop if key == self._cut else run._note)(
                     f"the function has returned, although `{key.name}` has failed with {type(trouble.error).__name__}; "
                     "check its result, or put the call and its fallback into `task.step`"
                 )

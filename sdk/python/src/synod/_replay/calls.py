@@ -10,7 +10,6 @@ import inspect
 import time
 from asyncio import CancelledError
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from typing import Any
 
 from .._client.repeats import steps_from
@@ -22,13 +21,14 @@ from .._transport.lease import LeaseLostError
 from .._values.json import encode
 from .._values.providers import verdict
 from .._values.types import Shapes, read, sendable
-from . import failures, keys, loops, questions, reruns, results, stale, timeouts
+from . import doubts, failures, keys, questions, repeats, reruns, results, stale, timeouts
 from .machine import Phase
-from .nodes import owner_key
-from .records import CANCEL, IN_DOUBT, OWN, key_of
-from .run import Run
+from .nodes import has_owner, owner_key
+from .records import CANCEL, IN_DOUBT, OWN, is_forced, is_marked, key_of
+from .run import REPLY_STAYS, Run
 from .steps import (
     BETWEEN_TRIES,
+    LOST_ANSWER,
     NAME_MAX,
     PAUSE,
     Call,
@@ -43,6 +43,7 @@ from .steps import (
     Suspended,
     TaskCancelled,
     current,
+    open_sagas,
     running,
     shortened,
 )
@@ -52,10 +53,6 @@ CONTROL: list[type[BaseException]] = [LeaseLostError]
 DISCARDS_MAX = 100
 PAUSE_MAX = 100
 """The longest pause between two tries, as a multiple of the first."""
-INPUT = "(input)"
-"""The name of the step that notes the new input of an outdated one."""
-CLOCK_TICK = 1.0
-"""After this time a timestamp differs, in seconds."""
 UNDOES = "undoes"
 """Marks the failure of a step inside of which a call has followed the cancel, and has failed."""
 
@@ -78,58 +75,56 @@ async def _outcome(run: Run, call: Call) -> Fields:
     if call.node and not run.records.owner(call.key) and CANCEL not in run.records.by_key:
         run.records.has_nodes = True
         run.store(owner_key(call.key), call.node)
-    _check_shift(run, call)
+    if run.records.is_forced:
+        _check_turn(run, call)
     free_keys(run, call)
+    sagas = open_sagas.get()
     try:
+        for saga in sagas:
+            saga._admit(call)
         record = await run.outcome(call)
     finally:
+        for saga in sagas:
+            saga._dismiss(call)
         if run.records.held and call.key.kind == "step":
             with run.changed:
                 run.keys.pass_out(call)
     if record["kind"] == "cancel":
+        if call.seen >= record["order"] and has_owner(call.key.kind, call.key.name):
+            run.note_unshielded(call)
         raise cancelled(run)
     if call.key.kind == "child":
         run.acted_on = max(run.acted_on, call.seen)
     if record["state"] == "unrecorded":
         assert call.error
         raise call.error
-    if (
-        call.work
-        and call.input is not None
-        and record.get("input", call.input) != call.input
-        and not run.replay.is_adapted
-    ):
-        if reason := call.scope.shifts.outdated(run.task.id, run.records, call.key, record):
-            await _check_input(run, call, record, reason)
-        if run.records.is_out_of_turn:
-            run._note(f"`{call.key.name:.60}` keeps its record, although it now has another input")
-        run.depart(f"the {call.key.kind} `{call.key.name}` was recorded with another input", record)
-        run.check()
+    _check_input(run, call, record)
     return record
 
 
-async def _check_input(run: Run, call: Call, record: Fields, reason: str) -> None:
-    """End the task if a further replay gives the step the same new input. Otherwise that has a time or a token."""
-    key = Key("", "step", INPUT, record["order"])
-    if not (noted := run.records.by_key.get(key)):
-        if not run.is_over:
-            run.pause = CLOCK_TICK
-            mark = run.command("step", name=INPUT, occurrence=key.occurrence, input=call.input, seen=0)
-            run.last_words += [mark, run.command("release")]
-            run.abort(None)
-    elif noted.get("input") == call.input:
-        run.abort(StepError(reason))
-    else:
-        call.scope.shifts.is_volatile = True
-    run.check()
+def _check_input(run: Run, call: Call, record: Fields) -> None:
+    """Rule 6. A framework gives the values of a replay new ids and times, so a run with an adapter is exempt."""
+    inputs = record.get("input"), call.input
+    # In a forced run, a call without an input may meet the record of one with an input.
+    differs = inputs[0] != inputs[1] and (None not in inputs or (is_forced(record) and not call.key.is_bookkeeping))
+    is_exempt = record.get("exempt") == "input" or run.replay.is_adapted
+    if differs and call.work and not is_exempt and not run.records.accepts(call, record):
+        run.depart(f"the {call.key.kind} `{call.key.name:.60}` was recorded with another input", record)
+        run.check()
 
 
-def _check_shift(run: Run, call: Call) -> None:
-    has_order = not run.has_branches or (run.is_ordered and not run.replay.is_adapted)
-    with run.changed:
-        reason = call.scope.shifts.check(run.records, call, has_order=has_order)
-    if reason:
-        run.abort(StepError(reason))
+def _check_turn(run: Run, call: Call) -> None:
+    """Stop a call of a forced run that could take the record or the key of another one."""
+    is_ordered = not run.has_branches or (run.is_ordered and not run.replay.is_adapted)
+    is_own = not call.is_adapted and not call.node and has_owner(call.key.kind, call.key.name)
+    if is_forced(record := run.records.by_key.get(call.key, {})):
+        _check_input(run, call, record)
+    if is_ordered and is_own and (before := run.records.missed_before(call)):
+        run.stop(
+            f"`{call.key.name:.60}` would take a record that was made after `{before.name:.60}`, which this replay has "
+            f"not come to (rule 6); if it is the right one, use `synod queue retry {run.task.id} --force` again; "
+            "otherwise do the rest in a new task, and use `task.each` for a batch"
+        )
         run.check()
 
 
@@ -195,23 +190,24 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
     """Return the result of a step, or raise its exception."""
     call.work = functools.partial(_work, run, call, _tries, function, options)
     call.is_shielded |= options.is_shielded
-    call.must_end = options.is_shielded or call.scope.must_end
     call.has_retries = options.retries is not None or call.scope.has_retries
+    call.has_timeout = options.timeout is not None or bool(call.scope.call and call.scope.call.has_timeout)
     call.is_of_tool = call.scope.is_of_tool and not options.is_adapted
     is_own = not options.is_adapted and not call.key.is_bookkeeping
     call.is_adapted = options.is_adapted
     if is_own or call.is_reaction:
         call.scope.unhandled.clear()
     if is_own:
-        loops.check(run, call, function, options.digest)
+        if call.scope.doubts:
+            doubts.check(run, call, function, options.digest)
         call.mark = OWN if run.marks_steps and not run.replay.agents else None
     try:
-        record, task = await _outcome(run, call), run.task.id
-    except TaskCancelled:
-        loops.note_cancel(call, function, options.digest) if is_own else None
-        raise
+        record = await _outcome(run, call)
     except CancelledError:
-        loops.note_withdrawal(run, call, function, options.digest) if is_own else None
+        if is_own and not call.visit and not run.is_over:
+            doubts.note(call, function, options.digest, None)
+            if call.inner and call.inner.is_keyed:
+                run._note(LOST_ANSWER.format(call.key.name))
         raise
     if options.is_adapted or "discard" in record:
         call.scope.unhandled.add(record["order"])
@@ -223,21 +219,18 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if cancel := run.records.by_key.get(CANCEL):
             call.scope.has_failed_undo |= call.seen >= cancel["order"] or _undoes(record)
         failure = _failure(run, call, record, options)
-        if is_own and isinstance(failure, TaskCancelled):
-            loops.note_cancel(call, function, options.digest)
-        elif is_own:
-            loops.note_failure(run, call, function, options.digest, record, failure)
+        if is_own and is_marked(record) and not isinstance(failure, FatalError):
+            doubts.note(call, function, options.digest, record)
         raise failure
-    if options.digest and record.get("digest", OWN) not in (OWN, options.digest):
-        raise StepError(f"step `{call.key.name}` was recorded with another input; {results.advice(task, record)}")
+    differs = options.digest and record.get("digest", OWN) not in (OWN, options.digest)
+    if differs and not run.records.accepts(call, record):
+        run.depart(f"the step `{call.key.name}` was recorded with another input", record)
+        run.check()
     try:
-        result = results.result(run, record, function)
-        loops.note_result(call, function, options.digest, result) if is_own else None
-        return result
-    except FatalError as error:
-        if run.is_strict:  # A handler would take it for a failure of the step.
-            run.abort(error)
-            run.check()
+        return results.result(run, record, function)
+    except FatalError as error:  # A handler would take it for a failure of the step.
+        run.abort(error)
+        run.check()
         raise
     finally:
         if not call.key.inside and not options.is_adapted:
@@ -247,12 +240,12 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
 def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseException:
     error = call.error
     if error is None:
-        error, record["is_partial"] = failures.copied(results.result(run, record))
+        error = failures.copied(results.result(run, record))
     elif options.is_adapted:  # A framework that repeats the call replaces its failure.
         run.records.by_key.pop(call.key, None)
-    elif run.is_strict:
+    else:
         reply = run.bad_reply(error)
-        error = failures.copied(record["result"])[0].with_traceback(error.__traceback__)
+        error = failures.copied(record["result"]).with_traceback(error.__traceback__)
         if reply is not None:
             run.bad_replies[id(error)] = error, reply
     run.raised[id(error)] = error, record
@@ -308,10 +301,10 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if options.is_adapted:
             fields = {"result": sendable(value, f"the result of step `{name}`")}
         else:
-            fields = results.stored(function, value, name, run.is_strict, functools.partial(_lossy, run))
+            fields = results.stored(function, value, name, functools.partial(_lossy, run))
     except BaseException as error:
         is_outcome = isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and not scope.is_cut_off
-        if not is_outcome or call.stage is Stage.WITHDRAWN or run.repeats_for(error):
+        if not is_outcome or call.stage is Stage.WITHDRAWN or scope.is_unrecorded:
             run.task._adopt_usage(scope)
             raise
         call.error = error
@@ -344,13 +337,10 @@ async def _try(run: Run, call: Call, function: Callable[[], Any], options: Optio
         ("release", options.release),
         ("took_ms", took_ms),
         ("settled", scope.settled),
-        ("keyed", (scope.has_read_key or scope.has_keyed_step) and "failed" not in fields),
+        ("keyed", scope.is_keyed and "failed" not in fields),
     ):
         if own:
             fields[field] = own
-    if "last" in fields and (undoing := loops.undoing(run, call)):
-        with suppress(SynodError):  # The record of the failure gets the same error.
-            await run.blocking(lambda: run.record(undoing, {"result": None, "seen": call.seen}))
     await _record(run, call, fields, run.task._take_usage(scope))
     return ("retry_ms" in fields or call.awaits_cancel) and call.stage is Stage.RUNNING
 
@@ -385,9 +375,8 @@ async def _pause(run: Run, call: Call, scope: Scope, tries: int) -> None:
 
 
 def _lossy(run: Run, text: str) -> None:
-    run.warn(text)
-    if run.is_strict:
-        run.check()
+    run.stop(text)
+    run.check()
 
 
 def _discarded(run: Run, scope: Scope, error: BaseException, *, is_last: bool) -> list[int]:
@@ -399,18 +388,18 @@ def _discarded(run: Run, scope: Scope, error: BaseException, *, is_last: bool) -
     orders = scope.unhandled & {reply, *(record["order"] for record in causes)}
     orders.update(order for record in causes for order in record.get("discard", ()))
     if reply and reply not in orders and not is_last:
-        run.note_handled_reply()
-        orders.update(() if run.is_strict else [reply])
+        run._note(REPLY_STAYS)
     return sorted(orders)[:DISCARDS_MAX]
 
 
 def _failed(run: Run, scope: Scope, error: BaseException, options: Options, tries: int, left: int) -> Fields:
     causes = [record["order"] for record in run.causes(error)]
     failure = failures.described(error)
-    fields = {"result": failure, "failed": True, "causes": causes, "strict": run.is_strict}
-    failure.update(loops.marks(run, scope, error))
-    if IN_DOUBT in failure:
-        fields["in_doubt"] = True
+    fields = {"result": failure, "failed": True, "causes": causes}
+    if doubts.is_in_doubt(scope, error):
+        failure[IN_DOUBT] = fields["in_doubt"] = True
+        if scope.call and scope.call.visit:
+            failure.update(call=repeats.subject(scope.call), round=scope.call.visit.round)
     if scope.has_failed_undo:
         failure[UNDOES] = True
         run.records.entered.add(scope.path)  # Its next try must get the cancel inside, also in this execution.
@@ -423,7 +412,11 @@ def _failed(run: Run, scope: Scope, error: BaseException, options: Options, trie
     if scope.has_retries and (discard := _discarded(run, scope, error, is_last=is_last)):
         fields["discard"] = discard
     if is_last:
-        return {**fields, "last": options.retries is not None}
+        # Inside of a tool or a try that has ended, a `FatalError` may say only that.
+        is_own = not (
+            options.is_adapted or scope.is_of_tool or any(it.timed_out or it.failure for it in steps_from(scope))
+        )
+        return {**fields, "last": options.retries is not None or (is_own and isinstance(error, FatalError))}
     pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
     return {**fields, "retry_ms": kind.retry_ms if isinstance(kind, RateLimitedError) else pause_ms}
 
@@ -437,7 +430,7 @@ def _is_provider_down(call: Call, record: Fields) -> bool:
 
 async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
     task, key = run.task, call.key
-    fields.update(call.fields(), task=task.id, fence=task.fence, name=key.name)
+    fields.update(call.fields(), task=task.id, fence=task.fence, name=key.name, checked=True)
     if usage:
         fields["usage"] = usage
     if fields["result"] is None:
@@ -485,29 +478,24 @@ async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
 
 async def _send(run: Run, fields: Fields) -> Fields:
     value = fields.get("result")
-    size = (
-        len(value) if isinstance(value, (bytes, str)) else len(encode(value)) if isinstance(value, (list, dict)) else 0
-    )
+    text = encode(encoded(dict(fields)) if isinstance(value, bytes) else fields)
     try:
-        if size <= results.BODY_MAX:
-            return await run.send_step(encoded(dict(fields)) if isinstance(value, bytes) else fields)
+        if (len(value) if isinstance(value, (bytes, str)) else len(text)) <= results.BODY_MAX:
+            return await run.send_step(text)
     except Refusal as refusal:
-        if refusal.code not in ("invalid", "too_large") or size < 200:
+        is_small = len(value if isinstance(value, bytes) else encode(value)) < 200
+        if refusal.code not in ("invalid", "too_large") or is_small:
             raise
-    return await run.send_step(await run.blocking(lambda: results.in_blob(run.task._client, fields)))
+    return await run.send_step(encode(await run.blocking(lambda: results.in_blob(run.task._client, fields))))
 
 
 async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, terms: Fields) -> Child[Any]:
     """Return the recorded child, or push it."""
     call.work = functools.partial(_work, run, call, _push, queue, body, terms)
     call.scope.unhandled.clear()
-    loops.check_item(run, call)
-    await loops.check_spawn(run, call)
-    try:
-        child: Child[Any] = Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
-    except TaskCancelled:
-        loops.note_item(call)
-        raise
+    _check_input(run, call, run.records.by_key.get(call.key, {}))  # A failed child would go on with its old body.
+    await doubts.check_spawn(run, call)
+    child: Child[Any] = Child((await _outcome(run, call))["child"], call.key.name, shapes.result)
     run.dropped.children[child.id] = call, call.scope.seen
     return child
 
@@ -515,7 +503,8 @@ async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, ter
 async def _push(run: Run, call: Call, queue: str, body: Any, terms: Fields) -> None:
     async def send() -> None:
         io = run.io().of(run.task._client._in_spans()) if trace.is_on() else run.io()
-        pushed = await io.queue.push(queue, body, step=call.key.name, fence=run.task.fence, **call.fields(), **terms)
+        own = {**call.fields(), **terms, "checked": True, "shielded": call.is_shielded}
+        pushed = await io.queue.push(queue, body, step=call.key.name, fence=run.task.fence, **own)
         with run.changed:
             run.replay.recorded(
                 call,
@@ -544,14 +533,10 @@ async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_ex
 
     if not children:
         return []
-    spawns = [run.dropped.children.pop(child.id, None) for child in children]
+    for child in children:
+        run.dropped.children.pop(child.id, None)
     call.terms, call.locks = {"children": [child.id for child in children], "all": return_exceptions}, lock_names()
-    try:
-        deciding = await _outcome(run, call)
-    except TaskCancelled:
-        for spawned, _ in filter(None, spawns):
-            loops.note_item(spawned)
-        raise
+    deciding = await _outcome(run, call)
     if deciding["state"] != "done" and not return_exceptions:
         raise value(None, deciding)
     return [value(child, run.records.children[child.id]) for child in children]
@@ -567,7 +552,7 @@ async def wait(run: Run, call: Call, terms: Fields) -> Any:
                 one.key[1:3] == (kind, name) and one.seen < call.seen and run.is_awaited(one)
                 for one in call.scope.calls
             ):
-                run.warn(f"an earlier `receive` of `{name}` is still open, and takes the next signal; use `task.first`")
+                run.stop(f"an earlier `receive` of `{name}` is still open, and takes the next signal; use `task.first`")
     record = await _outcome(run, call)
     if kind == "hold":
         return record

@@ -21,10 +21,11 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from .._errors import SynodError
 from .._transport.io import Blocking, Native
+from .._values.json import encode
 from .calls import before_suspension
 from .cleanups import awaiting
 from .machine import Need, Phase
-from .records import withdrawal_of
+from .records import is_forced, withdrawal_of
 from .run import STILL, Request, Run
 from .steps import Call, Fields, Scope, Stage, current, running
 from .threads import for_future
@@ -197,7 +198,7 @@ class OrderedRun(Run):
         fields = {"task": task.id, "fence": task.fence, "name": withdrawal_of(call.key).name, **call.fields()}
         fields.update(failed=True, took_ms=round(seconds * 1000), result={"message": "the program has cancelled it"})
         try:
-            if reply := await self.write(lambda: self.send_step(fields)):
+            if reply := await self.write(lambda: self.send_step(encode(fields))):
                 scope.seen = reply["order"]
                 # The next try of a step around it may come in this run.
                 own = {"kind": "step", "state": "failed", "order": scope.seen, "began": 0, "ended": fields["took_ms"]}
@@ -251,7 +252,7 @@ class OrderedRun(Run):
             self._turns += 1
             if self._turns > TURNS_MAX and self._loop.time() > self._moved + SPIN_MAX:
                 self._spins = True
-                self.warn("the function never comes to rest, so its branches have no order; do not poll in a loop")
+                self.stop("the function never comes to rest, so its branches have no order; do not poll in a loop")
             return self._wake()
         self._turns, self._is_reacting = 0, False
         if not self.is_over and not self._writes and not self._request:
@@ -318,7 +319,8 @@ class OrderedRun(Run):
         record, waiter = self.replay.ready[call][1], self._waiters[call]
         if record is self.records.withdrawal(call.key):
             if not self._is_before(waiter.since + (record["ended"] - record["began"]) / 1000 + LATE):
-                self.depart(f"the function has not cancelled `{call.key.name:.60}` as it did before", record)
+                if self.is_checked and not is_forced(record):
+                    self.depart(f"the function has not cancelled `{call.key.name:.60}` as it did before", record)
                 record["reopened"] = True
                 del self.replay.ready[call]
                 self.replay.open(call)
@@ -396,7 +398,7 @@ class OrderedRun(Run):
         finally:
             self._writes -= 1
 
-    async def send_step(self, fields: Fields) -> Fields:
+    async def send_step(self, fields: str) -> Fields:
         recorder = self.task._recorder
         reply = recorder and await recorder.record_async(fields)
         return reply or await self.task._client._send_async("queue/step", fields)
@@ -438,7 +440,7 @@ class OrderedRun(Run):
                 return
             self.check_waits()
             if any(not timer.cancelled() and timer.when() > self._loop.time() for timer in self.timeouts):
-                self.warn("a timeout of asyncio does not run while the task waits; race the wait with `task.sleep`")
+                self.stop("a timeout of asyncio does not run while the task waits; race the wait with `task.sleep`")
         if request := self.request(need):
             self._request = self._help(self._exchange(request))
 

@@ -1,138 +1,126 @@
-"""Reads from an error or a result whether the answer to a step may be lost, and from a name whether it compensates.
+"""Rule 7: a step is in doubt if it has read its key, and has lost a race or failed with anything but a `FatalError`.
 
-The other SDKs have the same rules for results and names, and `sdk/judge/doubts.json` has the cases for all of them.
+A second call would have another key, and so could pay again. Its scope may not make that call.
 """
 
 from __future__ import annotations
 
-import json
-import re
-from typing import Any, Literal
+import functools
+import inspect
+from contextlib import suppress
+from typing import Any
 
-from .._values.tagged import attributes
+from .._client.repeats import steps_from
+from .._errors import FatalError, Refusal, SynodError
+from .._values.types import sendable
+from .records import is_marked
+from .run import Run
+from .steps import Call, Doubt, Fields, Scope, checksum
 
-LOST = re.compile(
-    r"timeout|timed.out|connection|network.?error|bad.gateway|service.?unavailable|server.?error|incompleteread"
-    r"|idempoten|valid.json|jsondecode|(http|status|code|error|answered|returned|responded|says)\W{1,3}(408|50[0-4])\b"
-    r"|balancer|(: |\()50[234]\b",
-    re.IGNORECASE,
-)
-"""Finds the errors that a client or a program makes of a lost answer, such as the error page of a proxy."""
-REFUSED = re.compile(
-    r"declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor"
-    r"|balance|too many|4\d\d client error|(http|status|code|error|answered|returned|responded|says)\W{1,3}4\d\d\b",
-    re.IGNORECASE,
-)
-STATUSES = ("status", "status_code", "statusCode", "http_status", "code")
-LOST_STATUSES = {408, 500, 502, 503, 504}
-KNOWN_STATUSES = {*range(200, 205), *range(400, 405), 409, 422, 429, *LOST_STATUSES}
-REASONS = re.compile("error|status|reason|message|cause|code|result|detail", re.IGNORECASE)
-"""Finds the fields that explain a failure."""
-COUNTS_TRIES = re.compile('attempt|retry|retries|"tries|"try', re.IGNORECASE)
-FAILED = {"error", "failed", "failure", "timeout", "unknown"}
-OF_MONEY, OF_ALL = ("refund", "void", "revers"), ("undo", "rollback", "compensat")
-UNDOING = (*OF_MONEY, *OF_ALL, "cancel", "release", "revert")
-PAYING = ("pay", "charg", "debit", "bill")
-TELLING = ("progress", "report", "notif", "alert", "mail", "email", "log", "status", "summary", "message", "announce")
-LOOKING = {"look", "lookup", "find", "check", "verify", "reconcile"}
-OUTCOMES = {"status", "state", "result", "outcome", "the", "for"}
-"""The other words in the name of a lookup. A further one, as in `check debit mandate`, names another subject."""
-COMPLAINT = re.compile(r"error|fail|could.?n.t|unable|try again|unavailable|timeout|timed.out|gateway", re.IGNORECASE)
+DEPTH = 2
+"""How far the captured values of captured functions count."""
+REMEDIES = "give it `retries`, raise a `FatalError` for a clear no, or give a new call another name"
 
 
-def is_refusal(text: str) -> bool:
-    """Whether a text says that a service has answered with a no."""
-    return bool(REFUSED.search(text) and not LOST.search(text))
+def _captured(function: Any) -> dict[str, Any]:
+    while isinstance(function, functools.partial):
+        function = function.func
+    values = {"self": getattr(function, "__self__", None), **(getattr(function, "__kwdefaults__", None) or {})}
+    if inspect.iscode(code := getattr(function, "__code__", None)):
+        names, defaults = code.co_varnames[: code.co_argcount], function.__defaults__ or ()
+        values.update(zip(names[::-1], defaults[::-1], strict=False))
+        for name, cell in zip(code.co_freevars, function.__closure__ or (), strict=False):
+            with suppress(ValueError):
+                values[name] = cell.cell_contents
+    return values
 
 
-def _number(value: Any) -> int | None:
-    if isinstance(value, str) and len(value) < 20 and value.strip().isdecimal():
-        return int(value)
-    return value if isinstance(value, int) and not isinstance(value, bool) else None
+def _agree(one: dict[str, Any], other: dict[str, Any], depth: int = DEPTH) -> bool:
+    """Whether the variables that two functions have both captured are equal, as far as they are data."""
+
+    def is_equal(own: Any, its: Any) -> bool:
+        if inspect.isroutine(own) and inspect.isroutine(its):
+            return not depth or _agree(_captured(own), _captured(its), depth - 1)
+        return own is its or checksum(own) == checksum(its)
+
+    return all(is_equal(one[name], other[name]) for name in one.keys() & other.keys())
 
 
-def is_amount(result: Any) -> bool:
-    """Whether a result is a number that is no status. Then the other results of its step are no statuses either."""
-    return (number := _number(result)) is not None and number not in KNOWN_STATUSES
+def is_in_doubt(scope: Scope, error: BaseException) -> bool:
+    """Whether the step of this scope would be in doubt after this error."""
+    last_try = scope.call and scope.call.last_try
+    return not isinstance(error, FatalError) and (scope.is_keyed or bool(last_try and is_marked(last_try)))
 
 
-def shows_doubt(result: Any) -> bool:
-    """Whether a result reports a failure that is no refusal, such as `False` or `{"status": 504}`."""
-    if result is None or isinstance(result, (int, str)):
-        is_failed = isinstance(result, str) and len(result) < 20 and result.strip().lower() in FAILED
-        return result is False or is_failed or _number(result) in LOST_STATUSES
-    if isinstance(result, (list, tuple)):
-        is_pair = len(result) == 2 and not isinstance(result[1], (int, float))
-        return is_pair and (shows_doubt(result[0]) or (isinstance(result[1], str) and shows_doubt(result[1])))
-    return _failure_in(result) == "in doubt"
+def note(call: Call, function: Any, digest: str | None, failure: Fields | None) -> None:
+    """Take a step that has failed in doubt, or has lost a race. A loop changes its variables, so read them now."""
+    call.scope.doubts.setdefault((call.key.name, call.input, digest), []).append(Doubt(_captured(function), failure))
 
 
-def _failure_in(result: Any) -> Literal["in doubt", "refused"] | None:
-    """Return what the fields of an object report."""
-    if not (fields := result if isinstance(result, dict) else attributes(result)):
-        return None
-    numbers = (_number(fields.get(name)) for name in STATUSES)
-    if code := next((one for one in numbers if one and 400 <= one < 600), None):
-        return "in doubt" if code in LOST_STATUSES else "refused"
-    has_failed = fields.get("error") or any(fields.get(name) is False for name in ("ok", "success", "paid"))
-    if not has_failed and not shows_doubt(status := fields.get("status")) and status != "declined":
-        return None
-    reasons = [said for name, said in fields.items() if REASONS.search(str(name))]
-    return "refused" if is_refusal(f"{reasons!r:.1000}") else "in doubt"
+def check(run: Run, call: Call, function: Any, digest: str | None) -> None:
+    """End the attempt if a new step repeats one that is in doubt."""
+    same = call.scope.doubts.get((call.key.name, call.input, digest), ())
+    if not same or call.key in run.records.by_key:
+        return
+    values = _captured(function)
+    for doubt in (one for one in same if _agree(one.values, values)):
+        if doubt.failure:
+            end(run, again(call.key.name, "has failed", REMEDIES), doubt.failure)
+        # The loser of a race has no record that tells whether it has read its key. So its second call shows that.
+        text = again(call.key.name, "has lost a race", "give it a `timeout` and `retries`, or another name")
+        call.at_key = functools.partial(end, run, text, None)
 
 
-def shows_refusal(result: Any) -> bool:
-    """Whether a result reports a refusal, such as `{"status": 402}`."""
-    if result is None or isinstance(result, (int, str, list, tuple)):
-        return _number(result) == 402
-    return _failure_in(result) == "refused"
+def check_key(scope: Scope) -> None:
+    """Take a step that reads its key, and with it the steps around it."""
+    for step in steps_from(scope):
+        if step.call and step.call.at_key:
+            step.call.at_key()
+        step.is_keyed = True
 
 
-def is_new_round(before: Any, body: Any) -> bool:
-    """Whether a restart with this body begins a new round, unlike one that only counts its tries."""
-    return body != before and not COUNTS_TRIES.search(json.dumps(body, default=repr))
+def check_restart(run: Run, body: Any) -> None:
+    """End the attempt if a restart would repeat a step that is in doubt."""
+    doubts = ((name, one.failure) for (name, *_), own in run.replay.root.doubts.copy().items() for one in own)
+    for name, failure in doubts:
+        if failure and sendable(run.task.body, "body") == sendable(body, "body"):
+            how = "has failed, by a restart with the same body"
+            end(run, again(name, how, "give it `retries`, or give a new round another body"), failure)
 
 
-def complains(response: Any) -> bool:
-    """The same for what a tool tells its model, which may be any text."""
-    is_complaint = isinstance(response, str) and COMPLAINT.search(text := response[:1_000]) and not is_refusal(text)
-    return bool(is_complaint) or shows_doubt(response)
+async def check_spawn(run: Run, call: Call) -> None:
+    """End the attempt if a child takes the place of one that has died in doubt, or that an operator has retried."""
+    dead = run.dropped.dead.pop((call.key.name, call.input), None)
+    if not dead or call.key in run.records.by_key:
+        return
+    try:
+        state = (await run.blocking(lambda: run.task._client.queue.show(dead["child"]))).state
+        steps = (await run.blocking(lambda: run.read(task=dead["child"])))[0]
+    except Refusal:  # The child is deleted, or its queue is not for this token.
+        return
+    if state != "dead" or any(map(is_marked, steps)):
+        remedies = "let this task fail, because its retry continues the child; or give a new child another name"
+        end(run, again(call.key.name, "has died", remedies), dead)
 
 
-def _words(name: str) -> list[str]:
-    return re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", " ", name).lower())
+def ends_attempt(run: Run, error: BaseException) -> bool:
+    """Whether a model must not read the error of its tool, because it may call that again under a new key."""
+    if not (causes := run.causes(error)):
+        return run.scope.is_of_tool and is_in_doubt(run.scope, error)
+    return any(is_marked(one) and not one.get("last") and one["order"] > run.acted_on for one in causes)
 
 
-def is_undo(name: str) -> bool:
-    """Whether the name of a step says that it undoes something."""
-    return any(word.startswith(UNDOING) for word in _words(name))
+def again(name: str, how: str, remedies: str) -> str:
+    """Return the reason of a stop."""
+    return f"`{name:.60}` is called again after it {how}, and may have had its effect (rule 7); {remedies}"
 
 
-def only_tells(name: str) -> bool:
-    """Whether the name of a step says that it informs people, and pays nothing."""
-    words = _words(name)
-    return any(word.startswith(TELLING) for word in words) and not any(word.startswith(PAYING) for word in words)
-
-
-def settles(name: str, missed: str) -> bool:
-    """Whether a step with this name undoes the one that has missed its answer, or looks its outcome up.
-
-    One with other numbers in its name is for another item.
-    """
-    mine, theirs = (set(re.findall("[0-9]+", one)) for one in (name, missed))
-    if mine and theirs and mine.isdisjoint(theirs):
-        return False
-    own, others = _words(name), _words(missed)
-    are_payments = all(any(word.startswith(PAYING) for word in words) for words in (own, others))
-    shares = are_payments or any(len(word) > 2 and word in others for word in own)
-    is_general = any(word.startswith(OF_MONEY) for word in own) or (len(own) == 1 and own[0].startswith(OF_ALL))
-    if is_undo(name) and not is_undo(missed) and (is_general or shares):
-        return True
-    is_about_it = all(
-        len(word) < 3 or word in {*others, *LOOKING, *OUTCOMES} or word.startswith(PAYING) for word in own
-    )
-    return shares and is_about_it and not LOOKING.isdisjoint(own) and LOOKING.isdisjoint(others)
-
-
-def may_settle(name: str) -> bool:
-    return is_undo(name) or not LOOKING.isdisjoint(_words(name))
+def end(run: Run, text: str, failure: Fields | None) -> None:
+    """End the attempt with a failure, so that the next one repeats that call under its own key. Without one, stop."""
+    if failure:
+        error = SynodError(text)
+        run.raised[id(error)] = error, failure
+        run.abort(error)
+    else:
+        run.stop(text)
+    run.check()

@@ -7,7 +7,7 @@ import sys
 import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .steps import Call, Fields, Scope, StepError
+from .steps import Call, Fields, Scope
 
 if TYPE_CHECKING:
     from .run import Run
@@ -28,7 +28,7 @@ class Dropped:
         """The records of the children whose deaths the function has got, by their names and inputs."""
 
     def watch(self, made: T, name: str, scope: Scope) -> T:
-        """Take a coroutine or a hold."""
+        """Take a coroutine, a hold or a saga."""
         self.check()
         self._newest[None] = made, name, scope, scope.seen
         return made
@@ -42,16 +42,12 @@ class Dropped:
         is_used = made._is_entered if is_hold else inspect.getcoroutinestate(made) != inspect.CORO_CREATED
         if is_used or scope.seen != seen or scope.is_cut_off or sys.exc_info()[1]:
             return
-        kept, is_wait = weakref.ref(made), not is_hold and made.__name__ in ("wait", "gather")
+        kept = weakref.ref(made)
         del made, newest
         if kept() is not None:
             return
-        advice = "write `with task.hold(…)`" if is_hold else "add `await`, in an `async def`"
-        text = f"the call `{name:.60}` was dropped, and so not carried out; {advice}"
-        if is_wait:
-            self._run.warn(text)
-        else:
-            self._run.abort(StepError(text))
+        advice = "use it in a `with` statement" if is_hold else "add `await`, in an `async def`"
+        self._run.stop(f"the call `{name:.60}` was dropped, and so not carried out; {advice}")
 
     def check_end(self) -> None:
         """Also report what the function leaves unfinished. Without an outcome in between, it has not lost a race."""
@@ -60,7 +56,7 @@ class Dropped:
         if step := next(
             (one for one in root.calls.copy() if one.work and one.seen == root.seen and one.key.name[0] != "("), None
         ):
-            run.warn(f"the function has returned without waiting for `{step.key.name:.60}`; await it")
+            run.stop(f"the function has returned without waiting for `{step.key.name:.60}`; await it")
         self.check_children("has returned")
 
     def check_children(self, ends: str) -> None:
@@ -69,4 +65,4 @@ class Dropped:
         for call, number in [*self.children.values()][-1:]:
             what = f"`{call.key.name:.60}`, which is cancelled if it is unfinished"
             text = f"the function {ends} without gathering {what}"
-            run.warn(text) if number == run.replay.root.seen else run._note(text)
+            run.stop(text) if number == run.replay.root.seen else run._note(text)

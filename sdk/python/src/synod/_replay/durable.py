@@ -14,14 +14,17 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, ParamSpec, TypeVar, cast, overload
 
+from .._client.repeats import steps_from
 from .._errors import FailedError, FatalError
 from .._record import encoded
 from .._transport.io import finish
 from .._values.blake3 import blake3
 from .._values.types import PayloadError, Shapes, read, sendable
-from . import calls, effects, loops, nodes, versions
+from . import batches, calls, claims, doubts, effects, nodes, repeats, versions
 from .hold import Hold
-from .steps import QUESTION_MAX, Child, Fields, Key, Options, StepError, Suspended, checksum, digest_of, shortened
+from .inputs import input_of
+from .sagas import Saga
+from .steps import QUESTION_MAX, Call, Child, Fields, Key, Options, StepError, Suspended, checksum, digest_of, shortened
 
 if TYPE_CHECKING:
     from .._worker.decorators import _Function
@@ -75,6 +78,11 @@ class _Calls:
         run = self._own._run
         return run.dropped.watch(made, name, run.scope)
 
+    def _call(self, kind: str, name: str, input: int | None = None) -> Call:
+        call = self._own._run.call(kind, name, input)
+        call.is_shielded |= self._options.is_shielded
+        return call
+
     def _with(self, kind: type[S], retries: int | None, timeout: float | None, backoff: float, shielded: bool) -> S:
         if (retries or 0) < 0 or backoff < 0 or (timeout is not None and timeout <= 0):
             raise StepError("`retries` and `backoff` take a number from 0, and `timeout` one above 0")
@@ -86,8 +94,19 @@ class _Calls:
         if not callable(function):
             raise StepError(f"step `{name}` takes a function and then its arguments, not {function!r:.60}")
         run, options = self._own._run, replace(self._options, digest=digest) if digest else self._options
-        call = run.call("step", name, checksum([args, kwargs]) if (args or kwargs) and not digest else None)
+        given = None if digest else input_of(args, kwargs)
+        # Threads find their records by their inputs, and release 0.4 has summed up all of an input.
+        whole = checksum([args, kwargs]) if given is not None and run.records.has_old_inputs else None
+        is_old = whole is not None and (run.scope.path, "step", name, whole) in run.records.by_input
+        (call := run.call("step", name, whole if is_old else given)).input = given
         return self._watched(name, calls.step(run, call, functools.partial(function, *args, **kwargs), options))
+
+    def _call_each(self, name: str, items: Iterable[Any], function: Any, terms: batches.Terms) -> Later[list[Any]]:
+        if not callable(function) or terms.concurrency < 1:
+            raise StepError(f"`each` of `{name}` takes its items, a function, and a `concurrency` from 1")
+        items = list(items)
+        call = self._call("step", name, input_of([items], {}))
+        return self._watched(name, batches.each(self._own._run, call, items, function, terms))
 
     def _call_spawn(self, queue: Any, body: Any, name: str | None, terms: dict[str, Any]) -> Later[Child[Any]]:
         if isinstance(queue, str):
@@ -96,7 +115,7 @@ class _Calls:
             handle = queue._tasks() if hasattr(queue, "_tasks") else queue
             queue, shapes = handle.name, handle._shapes
         run, body = self._own._run, shapes.write_body(body)
-        call = run.call("child", queue if name is None else name, checksum([queue, sendable(body, "body")]))
+        call = self._call("child", queue if name is None else name, checksum([queue, sendable(body, "body")]))
         return self._watched(queue, calls.spawn(run, call, queue, shapes, body, terms))
 
     def _call_gather(self, children: Iterable[Child[Any]], return_exceptions: bool) -> Later[list[Any]]:
@@ -104,11 +123,11 @@ class _Calls:
         for child in children:
             if not isinstance(child, Child):
                 raise StepError(f"`gather` takes what `spawn` returns, not {child!r:.60}")
-        return self._watched("gather", calls.gather(run, run.call("gather", "children"), children, return_exceptions))
+        return self._watched("gather", calls.gather(run, self._call("gather", "children"), children, return_exceptions))
 
     def _call_wait(self, kind: str, name: str, seconds: float | None) -> Later[Any]:
         run = self._own._run
-        return self._watched(name, calls.wait(run, run.call(kind, name), {kind: name, **_span(seconds)}))
+        return self._watched(name, calls.wait(run, self._call(kind, name), {kind: name, **_span(seconds)}))
 
     async def _call_ask(
         self, question: str, options: Sequence[str], to: Whom, timeout: float | None, details: Any, schema: Any
@@ -127,6 +146,7 @@ class _Calls:
             if entry := known.take(words, listed):
                 return entry["answer"]
             call = run.replay.question(run.scope, words, listed)
+        call.is_shielded |= self._options.is_shielded
         terms = {"question": words, "options": listed, "to": to, **_span(timeout)}
         if details is not None or words != question:
             terms["details"] = sendable(shortened(question, DETAILS_MAX) if details is None else details, "details")
@@ -148,7 +168,7 @@ class Steps(_Calls):
         """Call a function, and record its result or exception. Later runs of the task get that without a call.
 
         The function may make calls of the task itself. An exception that ends the attempt is tried again in the next.
-        The result is read from its record also in the first run: as the annotated type, or under `strict` as it was.
+        The result is read from its record also in the first run: as the annotated type, or else as it was.
         """
         result: T = finish(self._call_step(name, None, function, args, kwargs))
         return result
@@ -158,10 +178,38 @@ class Steps(_Calls):
         result: T = finish(self._call_step(name, digest_of(input), function, args, kwargs))
         return result
 
+    def each(
+        self, step: str, items: Iterable[In], function: Callable[[In], T], /, *, concurrency: int = 1,
+        name: Callable[[In], object] | None = None, return_exceptions: bool = False,
+    ) -> list[T]:  # fmt: skip
+        """Make a step for each item, and return their results when all have ended, or raise an `ExceptionGroup`.
+
+        The next attempt repeats only the failed items. The options of `with_options` apply to each item.
+
+        Args:
+            step: The name of the step around all items.
+            items: They must be the same in each replay.
+            function: Gets one item. It may make calls of the task itself.
+            concurrency: How many items are at work at the same time.
+            name: Gives an item its name. Default: its position, from 0.
+            return_exceptions: Return the errors in place of their results. They are then final.
+        """
+        terms = batches.Terms(concurrency, name, return_exceptions, self._options)
+        return finish(self._call_each(step, items, function, terms))
+
+    def saga(self) -> Saga:
+        """Return a block for `with` or `async with`, in which `undo` registers steps that compensate.
+
+        When an error or a cancel leaves the block, its running steps and its children end first.
+        Then the undos run in reverse, shielded and with the options of `with_options`, and the error goes on.
+        A worker without `cancel_grace` gets one of 15 minutes for this task.
+        """
+        return self._watched("saga", Saga(self._own._run, self._options))
+
     def with_options(
         self, *, retries: int | None = None, timeout: float | None = None, backoff: float = 1.0, shielded: bool = False
     ) -> Steps:
-        """Return an object whose `step` has these options.
+        """Return an object whose steps have these options. `shielded` applies to all its calls.
 
         Args:
             retries: How often the function is called again after an exception other than `FatalError`.
@@ -182,8 +230,12 @@ class Steps(_Calls):
             raise StepError(
                 f"`step_key` has a value only inside of a step; read it in the function of the step{advice}"
             )
-        loops.check_key(task._run, scope)
-        scope.has_read_key = True
+        doubts.check_key(scope)
+        for call in (step.call for step in steps_from(scope) if step.call):
+            if call.is_of_thread:
+                claims.note(task._run, call)
+            if call.visit or call.tool:
+                repeats.check(task._run, call)
         effects.note(task._run, scope.call)
         return task._key_of(scope.call.key)
 
@@ -283,7 +335,8 @@ class Steps(_Calls):
         Unfinished children are cancelled, except gathered ones that an operator has retried.
         """
         run = self._own._run
-        loops.check_restart(run, self._own.body if body is _SAME else body)
+        doubts.check_restart(run, self._own.body if body is _SAME else body)
+        run.note_doubts()
         run.dropped.check_children("restarts")
         run.check()
         run.last_words.append(
@@ -328,6 +381,24 @@ class AsyncSteps(Steps):
     def checked_step(self, name: str, input: Any, function: Any, /, *args: Any, **kwargs: Any) -> Later[Any]:
         """Like `step`, with a check of its input: see `Task.checked_step`."""
         return self._call_step(name, digest_of(input), function, args, kwargs)
+
+    @overload  # type: ignore[override]
+    def each(
+        self, step: str, items: Iterable[In], function: Callable[[In], Awaitable[T]], /, *, concurrency: int = 1,
+        name: Callable[[In], object] | None = None, return_exceptions: bool = False,
+    ) -> Later[list[T]]: ...  # fmt: skip
+    @overload
+    def each(
+        self, step: str, items: Iterable[In], function: Callable[[In], T], /, *, concurrency: int = 1,
+        name: Callable[[In], object] | None = None, return_exceptions: bool = False,
+    ) -> Later[list[T]]: ...  # fmt: skip
+    def each(
+        self, step: str, items: Iterable[Any], function: Any, /, *, concurrency: int = 1,
+        name: Callable[[Any], object] | None = None, return_exceptions: bool = False,
+    ) -> Later[list[Any]]:  # fmt: skip
+        """Make a step for each item, and return their results: see `Task.each`."""
+        terms = batches.Terms(concurrency, name, return_exceptions, self._options)
+        return self._call_each(step, items, function, terms)
 
     @overload  # type: ignore[override]
     def spawn(

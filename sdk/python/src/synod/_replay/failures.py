@@ -65,38 +65,38 @@ def described(error: BaseException) -> Fields:
         "args": args if is_whole else [message],
         "fields": fields,
         "objects": {name: found for name in own.keys() - fields.keys() if (found := _numbers(own[name])) or forwards},
-        "partial": not is_whole or len(fields) < len(own) or error.__cause__ is not None,
     }
     if (grouped := members(error)) != [error]:
         failure.update(args=list(error.args[:1]), members=[described(member) for member in grouped[:MEMBERS_MAX]])
     elif hasattr(error, "from_exception_data"):  # The `ValidationError` of pydantic.
         invalid: Any = error
         problems = [[one["type"], one["msg"], one["loc"]] for one in invalid.errors()[:MEMBERS_MAX]]
-        failure.update(args=[invalid.title], problems=problems, partial=True)
+        failure.update(args=[invalid.title], problems=problems)
     return failure
 
 
-def copied(failure: Any) -> tuple[Exception, bool]:
-    """Return a copy of an exception, and whether it lacks something. Other SDKs record only a message."""
+def copied(failure: Any) -> Exception:
+    """Return a copy of an exception. Other SDKs record only a message."""
     failure = failure if isinstance(failure, dict) else {"message": failure}
-    for n, name in enumerate(failure.get("classes", ())):
+    for name in failure.get("classes", ()):
         with suppress(Exception):
-            return _made(class_named(name, Exception), failure), bool(n or failure["partial"])
-    return Exception(failure.get("message")), True
+            return _made(class_named(name, Exception), failure)
+    return Exception(failure.get("message"))
 
 
-def _made(kind: Any, failure: Fields) -> Any:
+def _made(kind: Any, failure: Fields) -> Exception:
     args = unpack(failure["args"])
     if "problems" in failure:
         custom = sys.modules["pydantic_core"].PydanticCustomError
         lines = [
             {"type": custom(code, text), "loc": tuple(at), "input": None} for code, text, at in failure["problems"]
         ]
-        return kind.from_exception_data(args[0], lines)
+        invalid: Exception = kind.from_exception_data(args[0], lines)
+        return invalid
     if "members" in failure:
-        args = [*args, [copied(member)[0] for member in failure["members"]]]
+        args = [*args, [copied(member) for member in failure["members"]]]
     base = next(base for base in kind.__mro__ if base.__module__ == "builtins")
-    error = base.__new__(kind, *args)
+    error: Exception = base.__new__(kind, *args)
     with suppress(TypeError):
         base.__init__(error, *args)
     vars(error).update({name: _Part(**own) for name, own in failure["objects"].items()})

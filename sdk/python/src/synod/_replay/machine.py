@@ -13,9 +13,8 @@ import itertools
 from collections.abc import Iterable
 from enum import Enum, auto
 
-from .items import series
 from .nodes import has_owner, node_of, visit
-from .records import CANCEL, CHECKPOINT, Outcome, Records, key_of
+from .records import CANCEL, CHECKPOINT, Outcome, Records, is_forced, is_marked, key_of
 from .steps import Call, Fields, Key, Scope, Stage
 from .turns import Turns
 
@@ -49,7 +48,7 @@ class Need(Enum):
 
 def is_acted_on(record: Fields) -> bool:
     """Whether a run that leaves this record out has departed from the earlier ones."""
-    if CHECKPOINT.fullmatch(record["name"]):
+    if is_forced(record) or CHECKPOINT.fullmatch(record["name"]):
         return False
     return bool(record["state"] != "failed" and record["kind"] != "answer" and record.get("digest") != Turns.MARK)
 
@@ -129,7 +128,7 @@ class Replay:
         """Make a call with this identity."""
         self.records.claim(key)
         scope.has_calls = True
-        call = Call(key, scope, scope.seen, place=next(self._places), is_shielded=scope.shields(key), visit=visit.get())
+        call = Call(key, scope, scope.seen, place=next(self._places), is_shielded=scope.is_shielded, visit=visit.get())
         if call.visit:
             call.visit.note(call)
         return call
@@ -174,13 +173,10 @@ class Replay:
         number, record = self.ready.pop(call)
         call.stage, call.scope.seen = Stage.DELIVERED, max(call.scope.seen, number)
         del call.scope.calls[call]
-        call.scope.shifts.note_outcome(call.key, number, record)
-        call.scope.has_keyed_step |= bool(record.get("keyed"))
-        if call.scope.first_series is None and (call.scope.has_keyed_step or record["state"] != "done"):
-            call.scope.first_series = {series(name) for _, name in call.scope.counts}
+        call.scope.is_keyed |= bool(record.get("keyed")) or (record["state"] == "failed" and is_marked(record))
         call.scope.follows_step = record["kind"] == "step"
-        if record["state"] != "done" and call.key.kind != "child":
-            call.scope.raise_shield()
+        if self.records.is_forced:
+            call.scope.got.add(key_of(record) if call.key.kind == "gather" and "name" in record else call.key)
         return record
 
     def begin(self, call: Call) -> None:
@@ -190,7 +186,6 @@ class Replay:
 
     def recorded(self, call: Call, record: Fields) -> None:
         """Take the record of a step or a spawn that this run has carried out."""
-        record["place"] = self.records.by_key.get(call.key, {}).get("place", call.seen)
         self.records.add(call.key, record)
         self.running.discard(call)
         if call.stage is Stage.RUNNING:

@@ -13,7 +13,6 @@ import json
 import zlib
 from typing import TYPE_CHECKING, Any
 
-from .._errors import FatalError
 from .._values.json import encode
 from ..verbs.queue import ClaimTask
 from .records import key_of
@@ -23,10 +22,8 @@ from .steps import Call, Fields, StepError
 if TYPE_CHECKING:
     from .run import Run
 
-UNUSED_MAX = 3
-"""After this many unused answers in a row, a task fails instead of asking again."""
 COUNT = 0xFF
-"""These bits of a question's `input` count the unused answers before it. The others are a checksum of its details."""
+"""The other bits of a question's `input` are a checksum of its details. Release 0.4 has stored a count in these."""
 ADVICE = (
     "an answer counts only for the same words and options; "
     "make what the question quotes in a `task.step`, or keep it with `task.progress` and `task.note`"
@@ -111,9 +108,9 @@ def check_subject(run: Run, call: Call) -> None:
         if any(map(is_replaced, paths)):
             run.abort(StepError(other))
         elif paths & known.unrecorded:
-            run.warn(other)
+            run.stop(other)
         elif asked.get("input", 0) & ~COUNT not in (0, call.input):
-            run.warn(f"the details of `{call.key.name:.60}` differ from those that were shown; {again}")
+            run.stop(f"the details of `{call.key.name:.60}` differ from those that were shown; {again}")
     run.check()
 
 
@@ -123,30 +120,23 @@ def _unused(run: Run) -> Fields | None:
 
 
 def check_unused(run: Run) -> None:
-    """Warn about a new question while the newest answer is unused, and end that after a few rounds."""
+    """Stop at a new question while the newest answer is unused."""
     if not (unused := _unused(run)):
         return
     node = run.records.owner(key_of(unused))  # A graph asks about its interrupts before it resumes its other nodes.
     for call in run.replay.waits:
         if call.key[:2] == key_of(unused)[:2] and call.key not in run.records.by_key and node in (None, call.node):
-            count = min((unused.get("input", 0) & COUNT) + 1, COUNT)
-            call.input = (call.input or 0) & ~COUNT | count
             now = _shown({"name": call.key.name, **call.terms})
-            change = f"the answer to {_shown(unused)} was not used, and the question is now {now}"
-            if count < UNUSED_MAX or run.task._questions.are_read:
-                return run.warn(f"{change}; {ADVICE}")
-            # After this record, a retry counts from the beginning.
-            run.last_words.append(run.command("step", name="(unused answer)", occurrence=unused["number"], seen=0))
-            return run.abort(FatalError(f"the question changed in {count} runs in a row: {change}; {ADVICE}"))
+            return run.stop(f"the answer to {_shown(unused)} was not used, and the question is now {now}; {ADVICE}")
     return
 
 
 def check_last(run: Run) -> None:
-    """Warn if a function returns without having used the newest answer, or without that of a model."""
+    """Stop if a function returns without having used the newest answer, or without that of a model."""
     if "_purse" in vars(run.task):
         run.task._purse.swallowed.check_last(run)
     if (unused := _unused(run)) and "inside" not in unused and not run.task._questions.are_read:
-        run.warn(f"the answer to {_shown(unused)} was not used; {ADVICE}")
+        run.stop(f"the answer to {_shown(unused)} was not used; {ADVICE}")
 
 
 def _order(record: Fields) -> int:

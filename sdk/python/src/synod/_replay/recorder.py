@@ -14,7 +14,6 @@ from typing import Any
 
 from .._client.blocking import Client
 from .._errors import Fault, Refusal
-from .._values.json import encode
 
 Reply = dict[str, Any] | None
 """`None` if the task has to send the step itself."""
@@ -42,10 +41,10 @@ class Recorder:
         self._steps: deque[tuple[str, Waiter]] = deque()
         self._is_sending = False
 
-    def _shared(self, fields: dict[str, Any]) -> str | None:
-        if len(self._held) < 2 or len(text := encode(fields)) > STEP_BYTES:
+    def _shared(self, fields: str) -> str | None:
+        if len(self._held) < 2 or len(fields) > STEP_BYTES:
             return None
-        return '{"queue.step":' + text + "}"
+        return '{"queue.step":' + fields + "}"
 
     def _is_in_loop(self) -> bool:
         try:
@@ -53,7 +52,7 @@ class Recorder:
         except RuntimeError:
             return False
 
-    def record(self, fields: dict[str, Any]) -> Reply:
+    def record(self, fields: str) -> Reply:
         """Send a step from a thread."""
         if (command := self._shared(fields)) is None or self._is_in_loop():
             return None
@@ -64,7 +63,7 @@ class Recorder:
             return None
         return waiter.result()
 
-    async def record_async(self, fields: dict[str, Any]) -> Reply:
+    async def record_async(self, fields: str) -> Reply:
         """Send a step from a coroutine."""
         if (command := self._shared(fields)) is None or not self._is_in_loop():
             return None

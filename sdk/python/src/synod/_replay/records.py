@@ -25,9 +25,7 @@ RUN = "run "
 """Begins the digest of the first record of an agent's run, and of the other records that adapters make in a node."""
 RELEASE = re.compile(r"\(release (\d+)\) ")
 IN_DOUBT = "in_doubt"
-"""Marks the failure of a step that has read its key, and may have lost only its answer."""
-UNCLEAR = "unclear"
-"""Marks any other failure of such a step that is no refusal."""
+"""Marks the failure of a step that has read its key, unless it is a `FatalError`."""
 RETRY = "(retry) "
 """Begins the name of a step which lists failures that are not replayed, because their node or tool is tried again."""
 VERSION = "(version) "
@@ -35,15 +33,15 @@ WITHDRAWAL = "(cancelled) "
 """Begins the name of the failed step which says that the program itself has cancelled a call."""
 
 
-def is_marked(record: Fields, mark: str = IN_DOUBT) -> bool:
+def is_marked(record: Fields) -> bool:
     """Whether a record is a failure that is in doubt."""
-    is_failed = record.get("state") == "failed"
-    return is_failed and isinstance(failure := record.get("result"), dict) and bool(failure.get(mark))
+    is_failed = record.get("kind") == "step" and record["state"] != "done"
+    return is_failed and isinstance(failure := record.get("result"), dict) and bool(failure.get(IN_DOUBT))
 
 
-def is_unclear(record: Fields) -> bool:
-    """Whether a record is a failure that may have had its effect."""
-    return is_marked(record) or is_marked(record, UNCLEAR)
+def is_forced(record: Fields) -> bool:
+    """Whether a forced retry has accepted a record, so that a replay may leave it unused."""
+    return record.get("exempt") == "forced"
 
 
 def key_of(record: Fields) -> Key:
@@ -56,11 +54,6 @@ def withdrawal_of(key: Key) -> Key:
     return key._replace(kind="step", name=shortened(f"{WITHDRAWAL}{key.kind} {key.name}", NAME_MAX))
 
 
-def repetition_of(failure: Fields) -> Key:
-    """Return the identity of the record which says that failures of this class are not replayed."""
-    return Key("", "step", shortened(f"(repeat) {failure.get('name')}", NAME_MAX), 1)
-
-
 def _reopened(records: Sequence[Fields]) -> Sequence[Fields]:
     """Mark the failures that the retry of a node repeats."""
     marks = [one for one in records if one["name"].startswith(RETRY)]
@@ -69,6 +62,19 @@ def _reopened(records: Sequence[Fields]) -> Sequence[Fields]:
         if record["state"] == "failed" and record["order"] < before.get(key_of(record), 0):
             record["reopened"] = True
     return records
+
+
+def _own(record: Fields | None) -> Outcome | None:
+    if record and "child" in record:
+        return record["number"], record
+    return (record["order"], record) if record and "order" in record and not record.get("reopened") else None
+
+
+def _predecessors(records: Sequence[Fields]) -> dict[Key, Key]:
+    """Return for each call the one whose outcome its scope had got last when it was first made."""
+    numbered = {n: key_of(one) for one in records for n in (one["number"], one.get("order")) if n}
+    pairs = ((key_of(one), numbered.get(one.get("place", one["number"] - 1))) for one in records)
+    return {key: before for key, before in pairs if before and before.inside == key.inside and before != key}
 
 
 class Records:
@@ -90,10 +96,12 @@ class Records:
         """The occurrences that earlier runs have recorded with each scope, kind, name and input."""
         self.claims: dict[Key, int] = {}
         """The inputs of the steps that threads have begun."""
-        self.is_out_of_turn = False
-        """Whether the node has reopened a failure that calls had followed."""
-        self.is_kept = False
-        """Whether an operator has accepted the results that a repeat has outdated."""
+        forced = [record for record in earlier if is_forced(record)]
+        self.is_forced, self._before = bool(forced), _predecessors(forced)
+        # A wait or a child may have ended since the retry.
+        orders = (one.get("order", 0) for one in forced if one["kind"] == "step")
+        self._forced_until = max([0, *orders, *(one["number"] for one in forced)])
+        self.has_old_inputs = any("input" in record and "exempt" in record for record in earlier)
         self._has_withdrawals = self.has_nodes = False
         self.versions: dict[str, int] = {}
         """The versions that the task follows, by the names of their steps."""
@@ -109,8 +117,8 @@ class Records:
         """Those that no call has asked for, with their nodes and the records that list them."""
         self.keyed_in: dict[str, Key] = {}
         """For each node with such a call in it, also in a subgraph, the first."""
-        self.unclear: dict[Key, Fields] = {}
-        """The failures that may have had their effect, and that no try has replaced."""
+        self.in_doubt: dict[Key, Fields] = {}
+        """The failures in doubt that no try has replaced."""
         self.restarts = {key_of(record): record["restarts"] for record in earlier if "restarts" in record}
         """For the steps that have failed before a retry gave the others new idempotency keys."""
         unmarked: list[Key] = []
@@ -149,10 +157,10 @@ class Records:
         self.highest = max(self.highest, record.get("order", 0))
         if (self.by_order or key.kind == "hold") and (order := record.get("number" if "child" in record else "order")):
             self.by_order[order] = key
-        if record.get("state") == "failed" and is_unclear(record):
-            self.unclear[key] = record
-        elif self.unclear:
-            self.unclear.pop(key, None)
+        if record.get("state") == "failed" and is_marked(record):
+            self.in_doubt[key] = record["result"]
+        elif self.in_doubt:
+            self.in_doubt.pop(key, None)
         if "child" in record:
             self.children[record["child"]] = record
         elif (fence := record.get("hold_fence")) and fence not in self.released:
@@ -229,28 +237,36 @@ class Records:
         record = self.by_key.get(withdrawal_of(key)) if self._has_withdrawals else None
         return None if not record or record.get("reopened") else record
 
+    def accepts(self, call: Call, record: Fields) -> bool:
+        """Whether a call takes a forced record unchecked. Behind a new outcome, it may be that of another call."""
+        return is_forced(record) and call.seen <= self._forced_until
+
+    def is_outdated(self, call: Call) -> bool:
+        """Whether the result of an undo is older than a step that a forced retry has run since."""
+        record = self.by_key.get(call.key, {})
+        return is_forced(record) and record["state"] == "done" and record["order"] < call.seen
+
+    def missed_before(self, call: Call) -> Key | None:
+        """In a forced run, return the call that had preceded the record of this one, if that may belong to another."""
+        before, record = self._before.get(call.key), self.by_key.get(call.key, {})
+        has_own_input = call.input is not None and record.get("input") == call.input
+        is_own = has_own_input or self.accepts(call, record) or before in call.scope.got or before == CANCEL
+        return None if is_own else before
+
     def outcome(self, call: Call) -> Outcome | None:
         """Return the outcome of a call, which may be the cancel of the task."""
         record, cancel = self.by_key.get(call.key), self.by_key.get(CANCEL)
-        own = self._gathered(call.terms) if call.key.kind == "gather" else self._own(call, record)
-        if not cancel or min(call.seen, (record or {}).get("number", call.seen)) >= cancel["order"]:
-            return own
-        if call.is_shielded:
+        own = self._gathered(call.terms) if call.key.kind == "gather" else _own(record)
+        if not cancel or call.is_shielded:
             return own
         # A step that has begun gets the cancel through the calls inside of it.
         if call.work and (own or call.stage is Stage.RUNNING or call.key.path in self.entered):
             return own
+        # What is recorded goes on, and a gather has no effect of its own.
+        is_later = min(call.seen, (record or {}).get("number", call.seen)) >= cancel["order"]
+        if is_later and (record or call.key.kind == "gather"):
+            return own
         return own if own and own[0] < cancel["order"] else (cancel["order"], cancel)
-
-    def _own(self, call: Call, record: Fields | None) -> Outcome | None:
-        if record and "child" in record:
-            return record["number"], record
-        if not record or "order" not in record or record.get("reopened"):
-            return None
-        failure = record.get("result") if record["state"] == "failed" and call.stage is Stage.OPEN else None
-        return (
-            None if isinstance(failure, dict) and repetition_of(failure) in self.by_key else (record["order"], record)
-        )
 
     def awaited(self, children: Iterable[int]) -> list[int]:
         """Return the children whose ends have no number yet."""

@@ -1,11 +1,8 @@
 """What happens when a framework wants to try a failed node of its graph again.
 
-    the node has made no call that a second try would repeat ───▶ the framework tries it again
-    the network or a recorded call has failed ──────────────────▶ a replay does, and repeats only the failed calls
-    the node has raised an error of its own, or has compensated ─▶ the framework repeats all calls, with a warning
-
-A node that raises an error of its own may poll, or reject a result, so a replay would only raise it again.
-The framework does not repeat a call that has an effect, unless another such call may have undone it.
+the node has made no call that a second try would repeat ─▶ the framework tries it again
+a call has followed its failure, or that is final ────────▶ the error goes on
+otherwise ────────────────────────────────────────────────▶ a replay tries it again, and repeats only failed calls
 """
 
 from __future__ import annotations
@@ -21,15 +18,12 @@ from .._errors import FatalError, SynodError
 from .._values import providers
 from .machine import Phase
 from .nodes import Visit
-from .records import CANCEL, RETRY, key_of, withdrawal_of
+from .records import CANCEL, RETRY, is_marked, key_of, withdrawal_of
 from .run import Run
-from .steps import BETWEEN_TRIES, Call, ChildFailedError, Fields, Key, Scope, Stage, StepError
-from .timeouts import is_saga, linger
+from .steps import BETWEEN_TRIES, Call, ChildFailedError, Fields, Key, Scope, Stage
+from .timeouts import linger
 
-STATUSES = ("status_code", "status", "http_status")
 TIMEOUT = "NodeTimeoutError"
-NETWORK = {"OSError", "TimeoutError", "HTTPError", "ClientError", TIMEOUT}
-"""The base classes of the errors of sockets, `requests`, `httpx` and `aiohttp`."""
 
 
 class Tries(NamedTuple):
@@ -139,17 +133,6 @@ def has_waited(run: Run, tool: Visit, error: Exception) -> bool:
     return any(call.terms and not call.key.is_bookkeeping and call.scope is tool.calls[0].scope for call in later)
 
 
-def polls(run: Run, tool: Visit, error: Exception) -> bool:
-    """Whether the next try of a tool repeats the tools and agents in it, because it has rejected their results."""
-    own, *inner = tool.calls
-    if not (inner or tool.has_graph) or len(failures_of(run, tool, error)) > 1 or is_of_network(error):
-        return False
-    repeats = not run.is_strict and own.key not in run.records.keyed and all(call.is_adapted for call in inner)
-    how = "with all its calls" if repeats else "but its calls keep their results; poll in a loop with `task.sleep`"
-    run._note(f"`{own.key.name:.60}` has raised {type(error).__name__}, and is tried again {how}")
-    return repeats
-
-
 def acts(call: Call) -> bool:
     """Whether a call is a tool, or a step or a child of the program."""
     return call.key.kind in ("step", "child") and not call.key.is_bookkeeping and not call.is_of_model
@@ -160,29 +143,9 @@ def is_final(error: BaseException) -> bool:
     return any(isinstance(one, FatalError) and not isinstance(one, ChildFailedError) for one in providers.chain(error))
 
 
-def is_of_network(error: BaseException) -> bool:
-    kinds = {kind.__name__ for one in providers.chain(error) for kind in type(one).__mro__}
-    return bool(kinds & NETWORK or providers.verdict(error))
-
-
-def status_of(error: BaseException) -> int:
-    """Return the status with which a service has answered, or 0."""
-    places = [(getattr(error, "response", None), "status_code"), *((error, name) for name in STATUSES)]
-    return next((one for owner, name in places if isinstance(one := getattr(owner, name, None), int)), 0)
-
-
-def is_declined(error: BaseException) -> bool:
-    """Whether a service has answered with a status that leaves no doubt, such as 402."""
-    return 400 <= (status := status_of(error)) < 500 and status not in (408, 409, 429)
-
-
-def is_in_doubt(run: Run, error: BaseException, *, of_handler: bool = False) -> bool:
-    """Whether a call with an effect may have lost only its answer. Nothing but its own next try can tell."""
-    causes = (
-        one for one in run.causes(error) if not of_handler or (one.get("is_reaction") and one["order"] > run.acted_on)
-    )
-    has_effect = any(key_of(one) in run.records.keyed and not one.get("last") for one in causes)
-    return has_effect and is_of_network(error) and not any(map(is_declined, providers.chain(error)))
+def is_in_doubt(run: Run, error: BaseException) -> bool:
+    """Whether an error passes on a failure in doubt that can be tried again. Only that try can tell its effect."""
+    return any(is_marked(one) and not one.get("last") for one in run.causes(error))
 
 
 def _stop(run: Run, calls: list[Call]) -> None:
@@ -194,7 +157,7 @@ def _stop(run: Run, calls: list[Call]) -> None:
 
 
 def await_threads(run: Run, visit: Visit) -> None:
-    """Block while steps outlast the timeout of their node, if a handler may compensate for it."""
+    """Block while steps outlast the timeout of their node, because a handler may compensate for it."""
 
     def at_work() -> list[Call]:
         begun = (call for call in run.replay.running.copy() if call.is_of_tool or not call.inner)
@@ -203,8 +166,7 @@ def await_threads(run: Run, visit: Visit) -> None:
         )
         return [call for call in (*run._on_threads.copy().values(), *tools) if call and call in visit.calls]
 
-    if is_saga(run, run.scope) or any(call.key in run.records.keyed for call in at_work()):
-        linger(run, at_work, "its node had timed out")
+    linger(run, at_work, "its node had timed out")
 
 
 def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception, tries: Tries) -> bool | Fields:
@@ -217,11 +179,11 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
         return True
     if CANCEL in run.records.by_key and not is_idle:  # Only another attempt can go on with a compensation.
         return False
-    if handlers := _handlers(run, visit, error, failures):
+    if _handlers(run, visit, error, failures):
         why = "a step has handled its error"
     elif any(one.get("last") for one in failures) or isinstance(error, ChildFailedError) or id(error) in run.expired:
         why = "the failure of its call is final"
-    elif not failures and not is_of_network(error):
+    elif not (failures or acting or visit.has_skipped or type(error).__name__ == TIMEOUT or providers.verdict(error)):
         why = f"its own code has raised {type(error).__name__}"
     elif not node:
         why = "it cannot be resumed"
@@ -241,14 +203,8 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
     if not (first := effect or (acting and acting.key)) and not visit.has_skipped:
         return True
     what = f"`{first.name:.60}`" if first else "the calls of its subgraph"
-    if not run.is_strict and (not effect or any(call.key in run.records.keyed for call in handlers)):
-        run._note(f"the node `{name}` is tried again with all its calls, such as {what}, because {why}")
-        return True
     text = f"the node `{name}` is not tried again, because {why}, and it would repeat {what}"
-    if handlers and not run.is_strict:  # The next attempt would go on as if they had undone nothing.
-        run.abort(StepError(f"{text}; give the step that fails its own `retries`"))
-    else:
-        run._note(f"{text}; give a step its own `retries`, and poll in a loop with `task.sleep`")
+    run._note(f"{text}; give a step its own `retries`, and poll in a loop with `task.sleep`")
     return False
 
 
@@ -262,11 +218,11 @@ def _with_new_keys(visit: Visit, failed: set[Key]) -> list[Call]:
 
 
 def stops_loop(run: Run, visit: Visit, error: BaseException) -> bool:
-    """Whether `tenacity` must give up, because it would repeat a call with an effect that nothing has undone."""
+    """Whether `tenacity` must give up, because it would repeat a call with an effect."""
     failures, keyed = failures_of(run, visit, error), run.records.keyed
     calls = (one.key for one in _with_new_keys(visit, set(map(key_of, failures))) if one.key in keyed)
     effect = next(calls, run.records.keyed_in.get(visit.node or "") if visit.has_skipped else None)
-    if not effect or any(call.key in keyed for call in _handlers(run, visit, error, failures)):
+    if not effect:
         visit.forget()
         return False
     run._note(f"`tenacity` gives up, because it would repeat `{effect.name:.60}`; give the node a `RetryPolicy`")
@@ -275,17 +231,8 @@ def stops_loop(run: Run, visit: Visit, error: BaseException) -> bool:
 
 def may_repeat(run: Run, visit: Visit, error: Exception) -> bool:
     """Return whether `with_retry` may make its next try. If not, the error goes on to a retry that is a replay."""
-    if is_final(error):
-        return False
-    calls, failed = _outermost(visit), {key_of(one) for one in failures_of(run, visit, error)}
-    acting = next(iter(_with_new_keys(visit, failed)), None)
-    is_lenient = not run.is_strict and not any(call.key in run.records.keyed for call in calls)
-    if visit.has_skipped and (run.is_strict or visit.node in run.records.keyed_in):
-        return False
-    if acting and not failed and not is_of_network(error) and is_lenient:
-        run._note(f"`with_retry` repeats `{acting.key.name:.60}`, because its code has raised {type(error).__name__}")
-        return True
-    return not acting
+    failed = {key_of(one) for one in failures_of(run, visit, error)}
+    return not (is_final(error) or visit.has_skipped or _with_new_keys(visit, failed))
 
 
 def give_back(run: Run, *commands: Fields) -> None:

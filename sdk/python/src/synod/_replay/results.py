@@ -1,14 +1,13 @@
 """How the result of a step is stored, so that it comes back as it went in.
 
 It is plain JSON, which is read as the annotated type of the function. Where that gives another value, it is stored with
-the names of its types. Without `strict`, what has no annotation comes back as plain JSON.
+the names of its types.
 """
 
 from __future__ import annotations
 
 import base64
 import copy
-import functools
 import json
 import os
 import shlex
@@ -17,10 +16,10 @@ from typing import TYPE_CHECKING, Any
 
 from .._client.blocking import Client
 from .._errors import Refusal
-from .._transport.http import log
-from .._values.json import encode
+from .._values.json import copy_of_plain, encode
 from .._values.tagged import Change, change, pack, unpack
 from .._values.types import PayloadError, read_returned, sendable
+from .records import key_of
 from .steps import Fields, StepError
 
 if TYPE_CHECKING:
@@ -32,8 +31,15 @@ RESULT_MAX = 64 << 20
 """The largest result, in bytes. Each later run of the task reads it."""
 
 
-def stored(function: Any, value: Any, name: str, is_strict: bool, warn: Callable[[str], object]) -> Fields:
+def stored(function: Any, value: Any, name: str, stop: Callable[[str], object]) -> Fields:
     """Return `result` and `form` for the record of a step."""
+    try:
+        return {"result": copy_of_plain(value)}
+    except ValueError:
+        return _stored_with_types(function, value, name, stop)
+
+
+def _stored_with_types(function: Any, value: Any, name: str, stop: Callable[[str], object]) -> Fields:
     path, refusal, plain = f"the result of step `{name}`", None, None
     try:
         plain = sendable(value, path)
@@ -43,28 +49,21 @@ def stored(function: Any, value: Any, name: str, is_strict: bool, warn: Callable
     except PayloadError as error:
         # JSON that does not fit its annotation is recorded, so that a corrected program need not pay again.
         found, refusal = Change.OTHER if plain is None or change(value, plain) else Change.NONE, error
-    if found is Change.PLAIN and not is_strict:
-        _note_plain(name)
-    elif found:
+    if found:
         try:
             return {"result": sendable(pack(value, path), path), "form": "typed"}
         except TypeError as error:
             if refusal:
                 raise refusal from None
-            warn(str(error))
+            stop(str(error))
     return {"result": plain}
-
-
-@functools.lru_cache(1024)
-def _note_plain(name: str) -> None:
-    log.warning("step `%s` returns plain JSON in place of its classes; annotate its function, or use `strict`", name)
 
 
 def advice(task: int, record: Fields) -> str:
     """Say how to run a step again."""
-    which = f" --occurrence {record['occurrence']}" if record["occurrence"] > 1 else ""
-    inside = f" --inside {shlex.quote(record['inside'])}" if "inside" in record else ""
-    command = f"synod queue retry {task} --from {shlex.quote(record['name'])}{which}{inside}"
+    key = key_of(record)
+    is_plain = not key.inside and key.occurrence == 1 and "#" not in key.name
+    command = f"synod queue retry {task} --from {shlex.quote(key.name if is_plain else key.path)}"
     return f"run it again with `{command}`, which also repeats the effects of all later steps"
 
 

@@ -7,7 +7,6 @@ A task makes its run when it has records or makes its first call, so plain tasks
 from __future__ import annotations
 
 import functools
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -17,6 +16,7 @@ from dataclasses import dataclass, field
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
+from .._client.repeats import steps_from
 from .._errors import OutageError, Refusal, StreamError, SynodError, is_final
 from .._record import encoded
 from .._transport.http import log
@@ -26,15 +26,15 @@ from .._values.json import encode
 from .._values.providers import chain, is_bad_reply, verdict
 from .._values.reason import members
 from ..verbs.errors import StaleError
-from . import cleanups, questions, warned
+from . import cleanups, questions
 from .between import Between
 from .dropped import Dropped
 from .keys import Block, Keys, timeout_of
 from .machine import Need, Phase, Replay
 from .output import Output
-from .records import CANCEL, CHECKPOINT, Records, repetition_of
+from .records import CANCEL, Records
 from .results import BODY_MAX, advice, from_blob, in_blob
-from .steps import NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, shortened
+from .steps import LOST_ANSWER, NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, TaskCancelled, shortened
 from .turns import Turns
 
 if TYPE_CHECKING:
@@ -49,12 +49,19 @@ BAD_REPLY = "(bad reply)"
 REPLIES_MAX = 3
 """Steps with this name count the replies that a framework could not use. After this many, the task is dead."""
 REPLY_STAYS = "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
-REPLY_REPLACED = "a model is asked again, although a step followed its unusable reply; make the worker `strict`"
 TIMEOUT_STAYS = (
     "the timeout of a wait stays; retry with `--from`, from that wait or from the earliest step that was undone"
 )
+REFUSALS_MAX = 100_000
+"""A function that has caught the cancel this often would never end."""
 STILL = 0.05
 """How long a function with branches must make no call before its task is given back, in seconds."""
+
+
+def is_cancel(error: BaseException) -> bool:
+    """A provider's client reports each exception of its HTTP library as a failed connection."""
+    errors = chain(error) if isinstance(verdict(error), OutageError) else [error]
+    return any(isinstance(one, TaskCancelled) for one in errors)
 
 
 @dataclass
@@ -77,8 +84,9 @@ class Run:
     rule = "code between calls must be deterministic, changed code needs `task.version`"
 
     def __init__(self, task: Task[Any]) -> None:
-        self.task, self.is_strict, claimed = task, task._terms.strict, task._claimed
+        self.task, claimed = task, task._claimed
         earlier, about = self.read() if claimed.steps else ([], {})
+        self._earlier_warnings: list[str] = about.get("warnings", [])
         self.records = Records(earlier)
         self.resumed_at = self.records.highest
         self.broken_at = self.resumed_at if claimed.attempt > 1 else None
@@ -90,11 +98,8 @@ class Run:
         self.output = Output(self._emit, claimed.emitted or 0)
         self.changed = threading.Condition()
         """Guards the machine against threads."""
-        self._earlier_warnings: list[str] = about.get("warnings", [])
-        self.records.is_out_of_turn = warned.is_reopened(self._earlier_warnings)
-        self.records.is_kept = warned.KEPT in self._earlier_warnings
-        self.is_checked = warned.keep_checks(self._earlier_warnings, is_strict=self.is_strict)
-        """Whether a departure from the records is still reported."""
+        self.is_checked = True
+        """Whether a skipped record stops the run."""
         self.has_branches = False
         self.raised: dict[int, tuple[BaseException, Fields]] = {}
         """The recorded failures that the program has got, by the identity of their exceptions."""
@@ -117,6 +122,8 @@ class Run:
         self.acted_on = 0
         """The number of the newest outcome that a `task.step` has followed."""
         self._takes_cancel = False
+        self._unshielded: list[Key] = []
+        """The calls that the program has made after it got its cancel, and that no shield covers."""
         self.dropped = Dropped(self)
         self._on_threads: dict[Future[Any], Call | None] = {}
         self.last_words: list[Fields] = []
@@ -129,9 +136,14 @@ class Run:
         task._questions.add_steps(earlier)
         if claimed.cancelling:
             self.replay.enter(Phase.CANCELLING)
-        if about.get("warnings") and any(record.get("reopened") for record in earlier):
-            log.warning("task %s: %s", task.id, about["warnings"][-1])
-        if (grace := task._terms.cancel_grace) and about.get("cancel_grace_ms") != (ms := max(round(grace * 1000), 1)):
+        self._grace_ms = about.get("cancel_grace_ms")
+        if task._terms.cancel_grace:
+            self.ask_for_grace(task._terms.cancel_grace)
+
+    def ask_for_grace(self, seconds: float) -> None:
+        """Let a cancel reach the function, and block."""
+        task = self.task
+        if self._grace_ms != (ms := max(round(seconds * 1000), 1)):
             task._client.queue.annotate(task.id, task.fence, cancel_grace_ms=ms, renews=True)
 
     # What a driver provides.
@@ -148,7 +160,7 @@ class Run:
         """Await a function that numbers an outcome, and gives it to the machine."""
         raise NotImplementedError
 
-    async def send_step(self, fields: Fields) -> Fields:
+    async def send_step(self, fields: str) -> Fields:
         raise NotImplementedError
 
     async def blocking(self, function: Callable[[], T]) -> T:
@@ -193,7 +205,7 @@ class Run:
             raise StepError(f"the name of a {kind} is a text of 1 to {NAME_MAX} bytes, not {name!r:.60}")
         with self.changed:
             call = self._count(kind, name, input)
-        call.input, call.is_of_handler = input, sys.exc_info()[1] is not None
+        call.input = input
         return call
 
     def _count(self, kind: str, name: str, input: int | None) -> Call:
@@ -248,12 +260,25 @@ class Run:
         self.replay.enter(Phase.CLOSED)
         self.stir()
 
-    def warn(self, text: str) -> None:
-        """Say that the contract cannot be kept. Under `strict` this ends the run."""
-        if self.is_strict:
-            self.abort(StepError(text))
-        else:
-            self._note(text)
+    def stop(self, text: str) -> None:
+        """End the task, because the contract cannot be kept."""
+        self.abort(StepError(text))
+
+    def note_unshielded(self, call: Call) -> None:
+        """Take a call that breaks rule 8. The task is dead once its shielded steps have run."""
+        self._unshielded.append(call.key)
+        for step in steps_from(call.scope):
+            step.is_unrecorded = step.is_refused = True
+        if len(self._unshielded) >= REFUSALS_MAX:
+            self._stop_unshielded()
+            self.check()
+
+    def _stop_unshielded(self) -> None:
+        _, kind, name, _ = self._unshielded[0]
+        self.stop(
+            f"the {kind} `{name:.60}` is called after the cancel, and is not shielded (rule 8); let `TaskCancelled` "
+            "pass, and compensate with `task.saga` or `shielded`; then a retry of the task goes on"
+        )
 
     def _note(self, text: str) -> None:
         if text not in self._warnings and len(self._warnings) < WARNINGS_MAX:
@@ -268,13 +293,13 @@ class Run:
             self.task._client.queue.annotate(self.task.id, self.task.fence, warning=text)
 
     def depart(self, what: str, record: Fields, caution: str = "") -> None:
-        """Report, once, that the run does not follow its records."""
-        if self.is_checked:
-            self.is_checked = False
-            if self.is_strict and self.records.versions:
-                self.pass_on(f"{what}; {self.rule}")
-            again = advice(self.task.id, record) + caution
-            self.warn(f"{what}; {self.rule}; correct the code and retry the task, or to repeat the step, {again}")
+        """Stop a run that does not follow its records."""
+        if self.records.versions:
+            self.pass_on(f"{what}; {self.rule}")
+        self.stop(
+            f"{what} (rule 6); {self.rule}; correct the code and retry the task; or accept its records with "
+            f"`synod queue retry {self.task.id} --force`; or {advice(self.task.id, record)}{caution}"
+        )
 
     def pass_on(self, why: str) -> None:
         """End the run as in an outage. During a deployment, another worker has the code for this task."""
@@ -300,11 +325,10 @@ class Run:
     def report_skipped(self, call: Call | None, record: Fields) -> None:
         where = f"called `{call.key.name:.60}`" if call else "returned"
         what = f"the function has {where} without the recorded {record['kind']} `{record['name']}`"
-        self.depart(
-            what, record, "; if it is a compensation, begin at the earliest step whose effect it has undone instead"
-        )
+        if self.is_checked:
+            self.depart(what, record, "; if it is a compensation, begin at the earliest step that it has undone")
 
-    def causes(self, error: BaseException, *, with_context: bool = False) -> list[Fields]:
+    def causes(self, error: BaseException) -> list[Fields]:
         """Return the recorded failures that an exception passes on. The search stops at each of them.
 
         An exception that is only the context of another one has been handled, perhaps by a fallback.
@@ -315,7 +339,7 @@ class Run:
                 found.append(self.raised[id(one)][1])
                 continue
             grouped = getattr(one, "exceptions", ()) if members(one) != [one] else ()
-            for other in (*grouped, one.__cause__, one.__context__ if with_context else None):
+            for other in (*grouped, one.__cause__):
                 if other is not None and id(other) not in known:
                     known.add(id(other))
                     errors.append(other)
@@ -342,16 +366,13 @@ class Run:
 
     def keeps_reply(self, error: BaseException) -> bool:
         """Whether that reply stays, because a step has followed it: the program may have compensated."""
-        return self.is_strict and 0 < (self.bad_reply(error) or 0) <= self.acted_on
+        return 0 < (self.bad_reply(error) or 0) <= self.acted_on
 
     def keeps_timeout(self, error: BaseException) -> bool:
         """Whether an exception passes on the timeout of a wait, which each further attempt would get too."""
         holds = filter(None, (self.keys.timeouts.get(id(one)) for one in chain(error)))
         is_followed = any(hold["order"] <= self.acted_on for _, hold in holds)  # Otherwise it waits again.
-        return self.is_strict and (is_followed or any(id(one) in self.expired for one in chain(error)))
-
-    def note_handled_reply(self) -> None:
-        self._note(REPLY_STAYS if self.is_strict else REPLY_REPLACED)
+        return is_followed or any(id(one) in self.expired for one in chain(error))
 
     def _bad_count(self) -> int:
         return 1 + sum(key.name == BAD_REPLY for key in list(self.records.by_key))
@@ -359,37 +380,6 @@ class Run:
     def asks_again(self, error: BaseException) -> bool:
         """Whether the next attempt would call a model again, in place of the reply that has caused an exception."""
         return bool(self.bad_reply(error) and self._bad_count() % REPLIES_MAX) and not self.keeps_reply(error)
-
-    def repeats_for(self, error: BaseException) -> bool:
-        """End the run if its handler has tripped over an incomplete copy. The next run repeats such steps."""
-        # A graph resumes past records, so those say nothing about a handler that passes its error on.
-        stays = bool(self.causes(error)) if self.is_strict else self.has_acted_on(error)
-        if stays and any(CHECKPOINT.fullmatch(key.name) for key in list(self.records.by_key)):
-            return False
-        for record in self.causes(error, with_context=True):
-            if (
-                record.get("is_partial")
-                and self._has_skipped_after(record)
-                and isinstance(failure := record.get("result"), dict)
-            ):
-                self.warn(
-                    f"the copy of {failure.get('name')} from step `{record['name']}` lacks what its handler needs, "
-                    "so such steps run again; catch the exception inside of the step, and raise one with plain fields"
-                )
-                if not self.task._is_halted:
-                    self.last_words += [
-                        self.command("step", name=repetition_of(failure).name, seen=0),
-                        self.command("release"),
-                    ]
-                    self.abort(None)
-                return True
-        return False
-
-    def _has_skipped_after(self, failure: Fields) -> bool:
-        def is_later(record: Fields) -> bool:
-            return record["number"] > failure["order"] and not CHECKPOINT.fullmatch(record["name"])
-
-        return bool(self.records.unclaimed(failure.get("inside", ""), is_later))
 
     # Requests.
 
@@ -476,12 +466,12 @@ class Run:
         return None if self.is_over else Request(need, self.replay.terms(), self.records.highest)
 
     def check_waits(self) -> None:
-        """Warn about what does not last while the task is given back."""
+        """Report what does not last while the task is given back."""
         if (text := cleanups.warning(self.task, self.frames())) and text not in self._earlier_warnings:
             self._note(text)
         for call in self.replay.waits:
             if call.locks:
-                self.warn(
+                self.stop(
                     f"the lock on `{call.locks[0]}` is released while the task waits for `{call.key.name:.60}`, "
                     "but what was read under it is replayed; use `task.hold`"
                 )
@@ -551,23 +541,30 @@ class Run:
 
     def close(self, error: BaseException | None) -> None:
         """Let nothing more begin, because the function has ended."""
-        if not self.is_over and error is not None:
-            self.repeats_for(error)
+        if self._unshielded and not self.is_over and (error is None or any(map(is_cancel, members(error)))):
+            self._stop_unshielded()
+        elif not self.is_over and error is not None:
             for _, hold in filter(None, (self.keys.timeouts.get(id(one)) for one in chain(error))):
                 self.last_words.append(self.command("step", name=timeout_of(hold).name, seen=0))
             if self.keeps_timeout(error):
                 self._note(TIMEOUT_STAYS)
             if self.bad_reply(error):
                 self.last_words.append(self.command("step", name=BAD_REPLY, occurrence=self._bad_count(), seen=0))
-            if 0 < (self.bad_reply(error) or 0) <= self.acted_on and (self.is_strict or self.task._has_tries(error)):
-                self.note_handled_reply()
+            if self.keeps_reply(error):
+                self._note(REPLY_STAYS)
         elif not self.is_over:
             self.dropped.check_end()
             questions.check_last(self)
             if skipped := self.replay.expected(""):
                 self.report_skipped(None, skipped)
-            warned.check_end(self)
+            self.note_doubts()
         self.replay.enter(Phase.CLOSED)
+
+    def note_doubts(self) -> None:
+        """Name the effects that a function which returns or restarts may not know of."""
+        if doubted := self.records.doubted(record for _, record in self.raised.copy().values()):
+            more = f", and so may {len(doubted) - 1} more" if doubted[1:] else ""
+            self._note(LOST_ANSWER.format(doubted[0]["name"]).replace("; check", f"{more}; check"))
 
     def end(self, error: BaseException | None) -> None:
         """Send the rest of the output, and the last commands."""

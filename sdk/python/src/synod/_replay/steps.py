@@ -21,11 +21,10 @@ from uuid import UUID
 from .._errors import FailedError, FatalError
 from .._values.tagged import attributes
 from .._values.types import sendable
-from .items import Items
-from .shifts import Shifts
 
 if TYPE_CHECKING:
     from .._worker.task import Held
+    from .sagas import Saga
 
 Out = TypeVar("Out", covariant=True)
 Fields = dict[str, Any]
@@ -37,8 +36,6 @@ PAUSE = "(retry)"
 """The sleep between two tries of a step."""
 LOST_ANSWER = "`{:.60}` may have lost only its answer; check whether it had its effect"
 BETWEEN_TRIES = "`{}` was cancelled between two tries; check whether it had its effect, or make it `shielded`"
-SHIELDED_MAX = 10
-"""How many steps after a failure a cancel does not stop: they may compensate for it."""
 
 
 class Suspended(BaseException):
@@ -58,7 +55,7 @@ class ChildFailedError(FailedError, FatalError):
 
 
 class TaskCancelled(FatalError):
-    """The task was cancelled. Later calls can compensate until the worker's `cancel_grace` has passed."""
+    """The task was cancelled. Shielded steps can compensate until the worker's `cancel_grace` has passed."""
 
 
 class Key(NamedTuple):
@@ -82,28 +79,13 @@ class Key(NamedTuple):
         return self.name[0] == "("
 
 
-class Made(NamedTuple):
-    """A step of the program, with what its function consists of."""
+class Doubt(NamedTuple):
+    """A step that may have had its effect."""
 
-    call: Call
-    function: Any
-    code: Any
     values: dict[str, Any]
-    """Those that it has captured."""
-    digest: str | None
-
-
-class Miss(NamedTuple):
-    """A step that may have lost only its answer, or that has got the cancel."""
-
-    made: Made
-    how: tuple[str, str] | None
-    """What has happened, and the advice for that."""
-    failure: Fields | None = None
-
-    @property
-    def is_cancel(self) -> bool:
-        return not self.how
+    """Those that its function has captured."""
+    failure: Fields | None
+    """`None` if it has lost a race."""
 
 
 @dataclass(eq=False, slots=True)
@@ -143,28 +125,14 @@ class Scope:
     """What it ends with, although a framework has caught that."""
     has_answers: bool = False
     """Whether the meter records answers of models in it."""
-    has_read_key: bool = False
-    has_key_inside: bool = False
+    is_keyed: bool = False
     """Whether it, or a step inside of it, has read its key."""
-    has_keyed_step: bool = False
-    """The same as far as records tell, so also in a replay."""
-    first_series: set[str] | None = None
-    """Those of its calls up to the first one that may need a compensation: it has used its key, or has failed."""
-    has_undone: bool = False
-    """Whether a compensation in it has ended well."""
-    final_failure: int = 0
-    """The number of the newest failure of one of its steps with `retries`."""
-    shifts: Shifts = field(default_factory=Shifts)
-    items: Items | None = None
-    """Only with a grace period."""
-    misses: dict[str, list[Miss]] = field(default_factory=dict)
-    """By the names of their steps, the oldest first."""
-    newest_miss: Miss | None = None
-    """The failure among them that no step has followed yet."""
-    counting: set[str] = field(default_factory=set)
-    """The names of its steps that return amounts or ids."""
-    refused: set[Key] = field(default_factory=set)
-    """Its steps whose results report a refusal."""
+    doubts: dict[tuple[str, int | None, str | None], list[Doubt]] = field(default_factory=dict)
+    """By the names, inputs and digests of their steps."""
+    got: set[Key] = field(default_factory=set)
+    """In a forced run, the calls whose outcomes it has got."""
+    is_unrecorded: bool = False
+    """Whether a call in it has broken rule 8. It gets no record, so that each replay comes to that call again."""
     has_failed_undo: bool = False
     """Whether a step in it has followed the cancel, and has failed."""
     tool_at: int = 0
@@ -173,21 +141,10 @@ class Scope:
     """The same among those that a model has asked for, or that a request has followed."""
     is_refused: bool = False
     """Whether a paid call in it has got the cancel."""
-    shield: int = 0
-    """Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again."""
-    inherited: int = SHIELDED_MAX + 1
-    """The same for the shield that its step has from a failure. It never begins again."""
     follows_step: bool = False
     """Whether its newest outcome is that of a step."""
     line: tuple[int, float] = (0, 0.0)
     """How many calls inside of it wait for a hold. Its clock stands at this time then, or else is behind by it."""
-
-    def raise_shield(self) -> None:
-        self.shield = self.shield or SHIELDED_MAX + 1
-
-    @property
-    def must_end(self) -> bool:
-        return bool(self.call and self.call.must_end)
 
     @property
     def is_of_tool(self) -> bool:
@@ -199,16 +156,7 @@ class Scope:
 
     @property
     def is_shielded(self) -> bool:
-        """Whether the shield of its step still covers it."""
-        return bool(self.call and self.call.is_shielded and (self.inherited or self.call.must_end))
-
-    def shields(self, key: Key) -> bool:
-        """Count a call, and return whether it is shielded."""
-        is_wait = key.kind not in ("step", "child", "hold")
-        self.shield = 0 if is_wait else max(self.shield - 1, 0)
-        if key.name != PAUSE:
-            self.inherited = 0 if is_wait else max(self.inherited - 1, 0)
-        return bool(self.shield) or self.is_shielded
+        return bool(self.call and self.call.is_shielded)
 
     def _clock(self) -> float:
         waiting, mark = self.line
@@ -264,12 +212,10 @@ class Call:
     """Whether it only completes paid work, and so begins also when a budget is used up."""
     is_shielded: bool = False
     """Whether a cancel waits for its end."""
-    must_end: bool = False
-    """Whether the program itself has shielded it, or a step around it."""
-    is_of_handler: bool = False
-    """Whether the program has made it in the handler of an exception. It may be awaited elsewhere."""
     has_retries: bool = False
     """Whether it has the option `retries`, or a step around it."""
+    has_timeout: bool = False
+    """The same for `timeout`."""
     is_adapted: bool = False
     """Whether an adapter makes it."""
     mark: str | None = None
@@ -325,7 +271,6 @@ class Options:
 class Terms:
     """The options of a worker that concern durable runs."""
 
-    strict: bool = False
     cancel_grace: float | None = None
     restart_unread: bool = False
     prompts: bool = False
@@ -335,6 +280,8 @@ running: ContextVar[Held | None] = ContextVar("synod_work", default=None)
 """What the running function works on."""
 current: ContextVar[Scope | None] = ContextVar("synod_step", default=None)
 """The step that the running code is in."""
+open_sagas: ContextVar[tuple[Saga, ...]] = ContextVar("synod_sagas", default=())
+"""The sagas in whose blocks the running code was started."""
 
 
 @dataclass(frozen=True)

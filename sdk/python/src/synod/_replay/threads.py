@@ -108,7 +108,7 @@ class ThreadedRun(Run):
         is_branch = own != self.task._interrupt._thread and kind in ("step", "child")
         is_checked = self.is_checked and not self.replay.is_adapted
         if is_branch and is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:
-            self.warn(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
+            self.stop(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
         if is_branch and input is not None:
             self._await_owner(kind, name, input)
         call = super()._count(kind, name, input)
@@ -222,7 +222,7 @@ class ThreadedRun(Run):
     async def write(self, send: Callable[[], Any]) -> Any:
         return await send()
 
-    async def send_step(self, fields: Fields) -> Fields:
+    async def send_step(self, fields: str) -> Fields:
         recorder = self.task._recorder
         return (recorder and recorder.record(fields)) or self.task._client._send("queue/step", fields)
 

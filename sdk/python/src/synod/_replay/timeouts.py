@@ -30,11 +30,6 @@ class OverdueError(Exception):
         self.is_last = is_last
 
 
-def is_saga(run: Run, scope: Scope) -> bool:
-    """Whether a failure in this scope may be followed by a compensation or another try."""
-    return bool(run.is_strict or run.task._terms.cancel_grace or scope.has_retries)
-
-
 def linger(run: Run, at_work: Callable[[], list[Call]], when: str, *, has_ended: bool = False) -> None:
     """Block until these steps have ended, or leave a warning."""
     end = time.monotonic() + LINGER
@@ -78,7 +73,7 @@ async def overdue(run: Run, scope: Scope, *, is_last: bool) -> OverdueError:
 
 
 async def await_tools(run: Run, scope: Scope, when: str) -> None:
-    if is_saga(run, scope) and _tools(run, scope):
+    if _tools(run, scope):
         await run.blocking(lambda: linger(run, lambda: _tools(run, scope), when))
 
 

@@ -16,7 +16,7 @@ LOOK = 0.002
 LATE = 1.0
 """How much longer than before a branch may take, in seconds. After that, the program has taken another way."""
 LATEST = 5.0
-"""The same before an error that also ends a task without `strict`."""
+"""The same before a stop that cannot be mended by corrected code."""
 GAP_MAX = 0.05
 """The most time that the program gets for an outcome before the next parallel one, in seconds."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import datetime
 import json
+import math
 from collections import deque
 from collections.abc import Mapping, Set, ValuesView
 from decimal import Decimal
@@ -14,6 +15,8 @@ from typing import Any
 from uuid import UUID
 
 from .._record import Record
+
+_TEXT = frozenset([str])
 
 
 def _plain(value: Any, round_trip: bool = False) -> Any:
@@ -49,6 +52,21 @@ def _plain(value: Any, round_trip: bool = False) -> Any:
 
 
 encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False, default=_plain).encode
+
+
+def copy_of_plain(value: Any) -> Any:
+    """Return a copy of a value that JSON has as it is. Any other raises a `ValueError`."""
+    kind = type(value)
+    if kind is str:
+        _ = value.isascii() or value.encode()  # It may have a lone surrogate.
+    elif kind is dict and _TEXT.issuperset(map(type, value)):
+        _ = "".join(value).encode()
+        return {name: copy_of_plain(own) for name, own in value.items()}
+    elif kind is list:
+        return list(map(copy_of_plain, value))
+    elif not (kind is int or kind is bool or value is None or (kind is float and math.isfinite(value))):
+        raise ValueError(kind)
+    return value
 
 
 def as_sent(value: Any, path: str) -> Any:

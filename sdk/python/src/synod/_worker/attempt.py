@@ -26,14 +26,15 @@ from .._client.blocking import Client
 from .._errors import FatalError, Fault, OutageError, RateLimitedError, Refusal, SynodError
 from .._meter.libraries import install
 from .._meter.place import Settings
+from .._replay.run import is_cancel
 from .._replay.sets import order_asyncio
-from .._replay.steps import RejectedError, Suspended, TaskCancelled, running
+from .._replay.steps import RejectedError, Suspended, running
 from .._replay.timeouts import LINGER
 from .._transport import trace as _trace
 from .._transport.http import log
 from .._transport.lease import LeaseLostError
 from .._values.json import encode
-from .._values.providers import chain, verdict
+from .._values.providers import verdict
 from .._values.reason import members, reason
 from .._values.types import Shapes
 from ..verbs.auction import AttendAsk
@@ -278,7 +279,11 @@ class Attempts:
                 await self._after_refusal(held, refused)
         else:
             log.warning("%s %s failed", held._kind, held.id, exc_info=_own(error))
-            await self._send(held, _failure(held, error), is_late=False)
+            await self._send(held, failure := _failure(held, error), is_late=False)
+            if failure.steps and failure.steps.get("causes"):
+                with suppress(SynodError):
+                    if remedy := (await held._client._send_async("queue/why", {"task": held.id})).get("remedy"):
+                        log.warning("task %s is dead: %s", held.id, remedy)
 
     async def _throttle(self, task: Task, error: RateLimitedError, causes: Any) -> None:
         try:
@@ -404,14 +409,8 @@ def _failure(held: Held, error: BaseException) -> Failure:
 
 def _ends_cancel(held: Held, error: BaseException) -> bool:
     """Whether an error passes the cancel on. A batch may add the failures from before the cancel."""
-    others = [one for one in members(error) if not _is_cancel(one)]
+    others = [one for one in members(error) if not is_cancel(one)]
     return len(others) < len(members(error)) and held._has_cancel_after(others)
-
-
-def _is_cancel(error: BaseException) -> bool:
-    """A provider's client reports each exception of its HTTP library as a failed connection."""
-    errors = chain(error) if isinstance(verdict(error), OutageError) else [error]
-    return any(isinstance(one, TaskCancelled) for one in errors)
 
 
 def _own(error: BaseException) -> BaseException:

@@ -117,8 +117,8 @@ def worker(
         name: The agent's name. Default: that of the client, else the queue and the host, such as `review-laptop`.
         client: The client to use. Default: the node of this machine, or of `$SYNOD_URL`.
         expose: Makes the queue an agent that others can call over A2A, with this description.
-        strict: Fail a task where a replay could go wrong, instead of warning. New programs should set it.
-        cancel_grace: After a cancel, calls raise `TaskCancelled`, and the function has this many seconds to compensate.
+        strict: Has no effect; the checks of a replay are always on.
+        cancel_grace: After a cancel, calls raise `TaskCancelled`, and shielded steps have this many seconds to undo.
         restart_unread: Restart a task that returns while a signal that it has waited for is unread.
         prompts: Store the prompts of models in the transcript of each task, for the console.
     """
@@ -126,7 +126,7 @@ def worker(
         raise TypeError("only a queue can be exposed, not the stage of a pipeline; leave out `expose`")
     return _decorator(
         Tasks(queue, expose) if stage is None else Jobs(queue, stage), concurrency=concurrency, lease_ms=lease_ms,
-        grace=grace, capabilities=capabilities, name=name, client=client, strict=strict, cancel_grace=cancel_grace,
+        grace=grace, capabilities=capabilities, name=name, client=client, cancel_grace=cancel_grace,
         restart_unread=restart_unread, prompts=prompts,
     )  # fmt: skip
 

@@ -22,7 +22,6 @@ from .._errors import Refusal, UnknownError
 from .._lazy import Lazy
 from .._meter.purse import Purse, Reservation, covering
 from .._record import encoded
-from .._replay import reruns
 from .._replay.calls import DISCARDS_MAX
 from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
@@ -30,7 +29,7 @@ from .._replay.questions import Questions
 from .._replay.recorder import Recorder
 from .._replay.records import CANCEL
 from .._replay.run import Run
-from .._replay.steps import RejectedError, Scope, StepError, Suspended, Terms, current, running
+from .._replay.steps import RejectedError, Scope, Suspended, Terms, current, running
 from .._replay.threads import ThreadedRun
 from .._transcript.writer import Transcript
 from .._transport import trace as _trace
@@ -113,6 +112,8 @@ class Held(Generic[Body]):
     """For the calls of the worker itself."""
     _sent: Lazy[dict[object, object]] = Lazy(lambda _: {})
     """What the tries of its steps have sent with their keys."""
+    _numbers_of_keys: Lazy[dict[object, tuple[Iterator[int], list[int]]]] = Lazy(lambda _: {})
+    """For each try and verb: the numbers for request keys, and those that refused commands have given back."""
     _purse: Lazy[Purse] = Lazy(Purse)
     _either: Any = None
     """The client of a plain function under `serve`."""
@@ -122,8 +123,8 @@ class Held(Generic[Body]):
     _async_client: Lazy[AsyncClient] = Lazy(lambda held: held._agent._derived(held._for_function))
 
     def _watch(self, handle: object) -> None:
-        """Let a strict task notice calls of this handle that are not awaited."""
-        if isinstance(self, Task) and self._terms.strict:
+        """Let a task notice calls of this handle that are not awaited."""
+        if isinstance(self, Task):
             handle.__class__ = watching(cast(type, type(handle)))
 
     def _attributes(self) -> dict[str, Any]:
@@ -376,17 +377,14 @@ class Task(Steps, Held[Body]):
 
     def _causes(self, error: BaseException) -> dict[str, Any]:
         if "_run" not in self.__dict__:
-            return {"strict": True} if self._needs_run else {}
-        # An error of the SDK is no reason to try the steps again that the program has handled.
-        is_strict = self._terms.strict or error is self._failure or error is self._final or isinstance(error, StepError)
-        is_strict |= reruns.is_in_doubt(self._run, error, of_handler=True)  # The next attempt must come to it again.
+            return {}
         causes = [record["order"] for record in self._run.causes(error)]
-        fields: dict[str, Any] = {"causes": causes, "strict": is_strict}
+        fields: dict[str, Any] = {"causes": causes}
         if self._run.keeps_reply(error) or self._run.keeps_timeout(error):
             fields["fatal"] = True
         elif (reply := self._run.bad_reply(error)) is not None:
             fields.update(discard=[reply], **({} if self._run.asks_again(error) else {"fatal": True}))
-        elif self._terms.strict and (unhandled := self._run.replay.root.unhandled.intersection(causes)):
+        elif unhandled := self._run.replay.root.unhandled.intersection(causes):
             fields["discard"] = sorted(unhandled)[:DISCARDS_MAX]  # The calls of a parallel agent are no reaction.
         return fields
 
@@ -394,7 +392,7 @@ class Task(Steps, Held[Body]):
         """Whether the step that has raised an error may be tried again."""
         if "_run" not in self.__dict__:
             return True
-        if self._terms.strict and self._run.has_acted_on(error):
+        if self._run.has_acted_on(error):
             return False
         return not any(record.get("last") for record in self._run.causes(error))
 

@@ -1,4 +1,4 @@
-"""Fails a strict task that drops a call of its client. Python itself only warns, and the step would count as done."""
+"""Fails a task that drops a call of its client. Python itself only warns, and the step would count as done."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class _Watched(Coroutine[Any, Any, Any]):
         self._inner.close()
         for step in self._steps:
             step.is_cut_off = True
-        self._task._run.warn(
+        self._task._run.stop(
             f"`{self.__name__}` was never awaited, and so not sent; add `await`, or in a `def` use `task.client.sync`"
         )
 

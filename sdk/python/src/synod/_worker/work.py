@@ -72,9 +72,9 @@ class Worker:
         functools.update_wrapper(self, handler)
         self._source = queue if isinstance(queue, Source) else Tasks(queue) if stage is None else Jobs(queue, stage)
         if isinstance(self._source, Tasks):
-            self._source.terms = Terms(strict, cancel_grace, restart_unread, prompts)
-        elif strict or cancel_grace or restart_unread:
-            raise TypeError("only tasks of a queue have steps; leave out `strict`, `cancel_grace` and `restart_unread`")
+            self._source.terms = Terms(cancel_grace, restart_unread, prompts)
+        elif cancel_grace or restart_unread:
+            raise TypeError("only tasks of a queue have steps; leave out `cancel_grace` and `restart_unread`")
         elif prompts:
             raise TypeError("only tasks of a queue have a transcript; leave out `prompts`")
         self.queue, self.handler = self._source.name, handler

@@ -106,6 +106,9 @@ class PushAllTask(TypedDict):
     labels: NotRequired[Sequence[str]]
     """Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased."""
 
+    shielded: NotRequired[bool]
+    """A shielded step of its parent sends this, so a cancel by the parent's label leaves the task."""
+
 
 class PushAllReply(Reply):
     """The reply to `queue.push_all`."""
@@ -304,7 +307,7 @@ class CancelReply(Reply):
     """Tasks that had ended already."""
 
     left: Sequence[int] = ()
-    """Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100."""
+    """Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and retried children of shielded steps; at most 100."""
 
     compensating: Sequence[int] = ()
     """Cancelled tasks that continue during their grace period, to compensate."""
@@ -323,7 +326,7 @@ class RetryReply(Reply):
     """Tasks left unchanged because of `selected_by`."""
 
     left: Sequence[int] = ()
-    """Descendants that stay cancelled, because they had been retried without their parents; retry them again."""
+    """Children that do not go on with their parents, at most 100; see their `why`."""
 
 
 class PauseHow(TypedDict):
@@ -735,6 +738,9 @@ class ShowReply(Reply):
     asked: str | None = None
     """The question that `answer` belongs to."""
 
+    cancel: Literal["requested", "delivered", "handled"] | None = None
+    """How far it has come with its cancel, if it has a grace period."""
+
 
 class ListReply(Page["ShowReply"]):
     """The reply to `queue.list`."""
@@ -822,6 +828,9 @@ class WhyReply(Reply):
 
     next: int
     """When the state changes without a command; 0 when it does not."""
+
+    remedy: str | None = None
+    """If a plain retry would not get the task further: the sentences that say why, and what to do."""
 
 
 class AwaitReply(Reply):
@@ -972,6 +981,9 @@ class StepsStep(Record):
 
     keyed: bool = False
     """With `all`: it has used its idempotency key."""
+
+    exempt: Literal["input", "forced"] | None = None
+    """With `all`: the checks that do not apply to it."""
 
 
 class StepsTranscript(Record):
@@ -1368,6 +1380,8 @@ class Queue(Handle):
         account: str | None = None,
         unattended: bool = False,
         labels: Sequence[str] | None = None,
+        shielded: bool = False,
+        checked: bool = False,
     ) -> PushReply:
         """Add a task to a queue.
 
@@ -1404,8 +1418,10 @@ class Queue(Handle):
             account: The customer that pays for the task and all that it leads to. If the parent has an account, the task inherits it and cannot override it.
             unattended: Cancel the run if it needs more than its budget or its account has, instead of asking a person.
             labels: Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased.
+            shielded: A shielded step of its parent sends this, so a cancel by the parent's label leaves the task.
+            checked: With `step`: you stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that.
         """
-        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels)
+        return self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels, shielded=shielded or None, checked=checked or None)
 
     def push_all(
         self,
@@ -1547,7 +1563,7 @@ class Queue(Handle):
             retry_ms: Delay before the next attempt, in milliseconds. Default: the task's backoff.
             usage: What the attempt has used since the last report.
             causes: The `order` of each recorded failure that caused this failure.
-            strict: Do not reopen a failure that the program has acted on.
+            strict: Retired: it has no effect.
             outage: A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt.
             discard: The `order` of each recorded result that would make every attempt fail, and of each of the `causes` that the program has not acted on. These steps run again.
             reject: Reject the task: it is dead at once. If the task is a call, its caller sees the `reason`.
@@ -1696,13 +1712,13 @@ class Queue(Handle):
 
         Args:
             tasks: The tasks.
-            from_: Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.
-            occurrence: The step's position among the steps with this name, from 1. Default 1.
-            inside: The path of the enclosing step, such as `agent#1/tool#2`.
-            force: Go on although the task, its parent or a descendant may have compensated.
-            children: What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names.
-            again: Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key.
-            keep: Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`.
+            from_: The name or path of a step, such as `agent#1/tool#2`. It and all later steps are forgotten, with the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done.
+            occurrence: Retired: give `from` a path.
+            inside: Retired: give `from` a path.
+            force: Overrule the stop that `why` shows: repeat the final failures that have ended the task, with their idempotency keys, and accept its records.
+            children: Retired: retry the children by their numbers.
+            again: With `force`: the names or paths of the failed steps to repeat, even if the task is done.
+            keep: Retired: `force` keeps all results.
             selected_by: The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped.
         """
         return self._call("retry", RetryReply, {"tasks": self._many(tasks)}, from_=from_, occurrence=occurrence, inside=inside, force=force or None, children=children, again=again, keep=keep or None, selected_by=selected_by)
@@ -1842,6 +1858,7 @@ class Queue(Handle):
         discard: Sequence[int] | None = None,
         in_doubt: bool = False,
         keyed: bool = False,
+        checked: bool = False,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease.
 
@@ -1863,15 +1880,16 @@ class Queue(Handle):
             failed: The step has failed, and `result` describes the error. A later record replaces the failure.
             causes: The `order` of each recorded failure that caused this failure.
             retry_ms: With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`.
-            last: With `failed`: its retries are used up, so only `retry` reopens it.
-            strict: Do not reopen a failure that the program has acted on.
+            last: With `failed`: the failure is fatal, or its retries are used up, so only `retry` reopens it.
+            strict: Retired: it has no effect.
             release: Also release the exclusive key that the task holds with this fence.
             settled: Usage that the step's calls have already settled. It is shown with the step, and not counted again.
             discard: With `retry_ms`: the `order` of each nested result or failure that would make every try fail. These steps run again.
             in_doubt: With `failed`: it may have had its effect, for example because only its answer was lost.
             keyed: Without `failed`: it has used its idempotency key.
+            checked: You stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that.
         """
-        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None, keyed=keyed or None)
+        return self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None, keyed=keyed or None, checked=checked or None)
 
     def suspend(
         self,
@@ -2105,7 +2123,7 @@ class Queue(Handle):
             cost_min: Only tasks that have cost at least this much with their children, in thousandths of a cent.
             failed: Only tasks that are dead, or that have a failed attempt and have not ended.
             brief: Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them.
-            compensations: Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too.
+            compensations: Only tasks that a shielded step has led to, and that are not done. With `label`, the task of that step has the label too.
         """
         return self._page("after", "list", ListReply, {}, queue=queue, state=state, holder=holder, after=after, limit=limit, newest=newest or None, runs=runs or None, text=text, label=label, since=since, until=until, exclusive=exclusive, cost_min=cost_min, failed=failed or None, brief=brief or None, compensations=compensations or None)
 
@@ -2348,9 +2366,11 @@ class AsyncQueue(AsyncHandle):
         account: str | None = None,
         unattended: bool = False,
         labels: Sequence[str] | None = None,
+        shielded: bool = False,
+        checked: bool = False,
     ) -> PushReply:
         """Add a task to a queue. See `Queue.push`."""
-        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels)
+        return await self._call("push", PushReply, {"queue": queue}, body=body, priority=priority, delay_ms=delay_ms, unique=unique, after=after, attempts_max=attempts_max, backoff_ms=backoff_ms, timeout_ms=timeout_ms, concurrency=concurrency, concurrency_max=concurrency_max, capability=capability, parent=parent, rate_key=rate_key, step=step, occurrence=occurrence, fence=fence, context=context, exclusive=exclusive, unique_for_ms=unique_for_ms, deadline_ms=deadline_ms, signal_name=signal_name, signal_body=signal_body, inside=inside, seen=seen, input=input, budget=budget, account=account, unattended=unattended or None, labels=labels, shielded=shielded or None, checked=checked or None)
 
     async def push_all(
         self,
@@ -2600,9 +2620,10 @@ class AsyncQueue(AsyncHandle):
         discard: Sequence[int] | None = None,
         in_doubt: bool = False,
         keyed: bool = False,
+        checked: bool = False,
     ) -> StepReply:
         """Record the result or failure of a step of a task that you hold, and extend its lease. See `Queue.step`."""
-        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None, keyed=keyed or None)
+        return await self._call("step", StepReply, {"task": task, "fence": fence, "name": name}, result=result, occurrence=occurrence, usage=usage, digest=digest, took_ms=took_ms, inside=inside, seen=seen, input=input, form=form, failed=failed or None, causes=causes, retry_ms=retry_ms, last=last or None, strict=strict or None, release=release, settled=settled, discard=discard, in_doubt=in_doubt or None, keyed=keyed or None, checked=checked or None)
 
     async def suspend(
         self,
