@@ -63,7 +63,7 @@ interface Settings {
  * Returns the settings of `generateText`, `streamText` or a `ToolLoopAgent` with a model and tools whose calls are steps.
  *
  * Each model call is metered. A tool that needs approval asks a person with `task.ask`; only `yes` allows the call.
- * An error in a stream fails the attempt, but with `strict` or a grace period its reader gets cancels and fatal errors.
+ * An error in a stream fails the attempt, but its reader gets cancels and fatal errors.
  * In a step with `retries` it gets all errors of models.
  */
 export function durable<const Given extends { model: unknown }>(

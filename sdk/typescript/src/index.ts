@@ -30,6 +30,8 @@ export type { Rule, State } from "./values/merge.js";
 export { Scale } from "./values/scale.js";
 export { PayloadError, type Schema, type Shapes } from "./values/schema.js";
 export type { Ask, Bid } from "./worker/sources.js";
+export type { EachOptions } from "./replay/batches.js";
+export type { Saga, UndoOptions } from "./replay/sagas.js";
 export type { Step, StepOptions } from "./replay/step.js";
 export type { Synced } from "./client/sync.js";
 export type { KeyPlace, Table, TableInfo } from "./client/table.js";

@@ -1,139 +1,90 @@
-// Batches whose items have names of their own, and whose payments use their keys.
+// `task.each`, and forced retries of the batches that do without it.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
-import { FatalError } from "../dist/index.js";
-import { ended } from "./support/steps.js";
+import { ended, outcome } from "./support/steps.js";
 import { spaces, working } from "./support/workers.js";
 
 const connect = spaces();
 
-/** A service whose listed calls fail once. Each call that gets a key is a payment. */
-function bankWith(/** @type {string[]} */ ...faults) {
-  const paid = new Map();
-  const call = (/** @type {string} */ name, /** @type {string | undefined} */ key = undefined) => {
-    if (faults.includes(name)) throw new Error(`${faults.splice(faults.indexOf(name), 1)[0]}: connection reset`);
-    if (key) paid.set(key, name);
-  };
-  return { call, paid: () => [...paid.values()].sort() };
-}
-
-test("an error of the batch itself does not repeat a failure that a fallback has replaced", async (context) => {
-  const [{ synod }, { call, paid }] = [connect(), bankWith("transfer 1", "read 2")];
-  working(context, synod, async (task) => {
-    const pay = (/** @type {string} */ name) => task.step(name, ({ key }) => call(name, key));
-    let failed = 0;
-    for (const item of [0, 1, 2, 3])
-      try {
-        await task.step(`read ${item}`, () => call(`read ${item}`));
-        await pay(`transfer ${item}`).catch(() => pay(`cheque ${item}`));
-      } catch {
-        failed++;
-      }
-    if (failed) throw new Error(`${failed} items have failed`);
-  });
-  const { state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
-  assert.deepEqual([state, paid()], ["done", ["cheque 1", "transfer 0", "transfer 2", "transfer 3"]]);
-});
-
-for (const [cap, isNested] of /** @type {const} */ ([[2, false], [2, true], [4, false]]))
-  test(`a repeat under a cap of ${cap}${isNested ? " with nested steps" : ""} is no success if it has taken the place of a payment`, async (context) => {
-    const [{ synod }, { call, paid }] = [connect(), bankWith("read 1")];
-    working(context, synod, async (task) => {
-      const errors = [];
-      let left = cap;
-      for (const item of [0, 1, 2, 3])
-        try {
-          await task.step(`read ${item}`, () => call(`read ${item}`));
-          const pay = (/** @type {string} */ name) => task.step(name, ({ key }) => call(`pay ${item}`, key));
-          if (left-- > 0) await (isNested ? task.step(`pay ${item}`, () => pay("bank")) : pay(`pay ${item}`));
-        } catch (error) {
-          errors.push(error);
-          await task.step(`alert ${item}`, ({ key }) => key);
-        }
-      if (errors.length) throw new AggregateError(errors);
+for (const concurrency of [1, 3])
+  test(`each repeats only the failed items and reports once, with ${concurrency} at a time`, async (context) => {
+    const [{ synod }, calls, keys] = [connect(), /** @type {string[]} */ ([]), new Set()];
+    const { result } = await outcome(context, synod, async (task) => {
+      const paid = await task.each("bill", ["a", "b", "c"], (item, { key }) => (calls.push(item), keys.has(key) || (keys.add(key) && item === "b") ? item : Promise.reject(new Error("busy"))), { concurrency });
+      return task.step("report", () => (calls.push("report"), paid));
     });
-    const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
-    const { state, history } = await ended(synod, task);
-    const isSaid = history?.at(-1)?.reason?.includes("`pay 2` has had its effect before the repeat of `read 1`");
-    assert.deepEqual([state, isSaid], cap === 2 ? ["dead", true] : ["done", false]);
-    await synod.queue.retry(task, { keep: true });
-    assert.deepEqual([(await ended(synod, task)).state, paid().length], ["done", cap === 2 ? 3 : 4]);
+    assert.deepEqual([result, calls, keys.size], [["a", "b", "c"], ["a", "b", "c", "a", "c", "report"], 3]);
   });
 
-test("pages that throw their errors go on without a step between them", async (context) => {
-  const [{ synod }, { call, paid }] = [connect(), bankWith("1")];
-  working(context, synod, async (task) => {
-    for (const page of ["012", "345"]) {
-      const errors = /** @type {unknown[]} */ ([]);
-      for (const item of page) await task.step("pay", ({ key }) => call(item, key)).catch((error) => errors.push(error));
-      if (errors.length) throw errors[0];
-    }
+test("the failures that eachSettled returns are final", async (context) => {
+  const [{ synod }, calls] = [connect(), /** @type {number[]} */ ([])];
+  const { result } = await outcome(context, synod, async (task) => {
+    const ends = await task.eachSettled("bill", [0, 1], (item) => calls.push(item) > 1 || Promise.reject(new Error("busy")));
+    assert.ok(task.attempt > 1);
+    return ends.map((end) => (end.status === "rejected" ? String(end.reason) : end.value));
   });
-  const { state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
-  assert.deepEqual([state, paid().join("")], ["done", "012345"]);
+  assert.deepEqual([result, calls], [["Error: busy", true], [0, 1]]);
 });
 
-for (const [read, pay, fails] of [["read 7", "refund 7", "notify 7"], ["calculate refund 7", "pay 7", "pay 7"]])
-  test(`neither \`${read}\` nor \`${pay}\` is a compensation in its own round`, async (context) => {
-    const [{ synod }, { call }, keys] = [connect(), bankWith(`${fails}`), new Set()];
-    working(context, synod, async (task) => {
-      for (let round = 0; round < 2; round++)
-        try {
-          for (const name of [`${read}`, `${pay}`, "notify 7"]) await task.step(name, (step) => void [name === pay && keys.add(step.key), call(name)]);
-          return;
-        } catch (error) {
-          if (error instanceof FatalError) throw error;
-        }
-    }, { strict: true });
-    const { history } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
-    assert.deepEqual([history?.[0]?.reason?.includes("is called again"), keys.size], [true, 1]);
-  });
-
-for (const cancelledIn of ["read", "pay", "notify"])
-  test(`a loop that catches a cancel after \`${cancelledIn}\` begins no later item`, async (context) => {
-    const [{ synod }, calls] = [connect(), /** @type {string[]} */ ([])];
-    working(context, synod, async (task) => {
-      const call = async (/** @type {string} */ name) => void (calls.push(name) && name === `${cancelledIn} 2` && (await synod.queue.cancel(task.id)));
-      const errors = [];
-      for (let item = 0; item < 6; item++)
-        try {
-          for (const what of ["read", "pay", "notify"]) await task.step(`${what} ${item}`, () => call(`${what} ${item}`));
-          await task.sleep("pace", 0);
-        } catch (error) {
-          errors.push(error);
-        } finally {
-          await task.step(`close ${item}`, () => void (item === 2 && calls.push("close 2")));
-        }
-      throw errors[0];
-    }, { cancelGraceMs: 600_000 });
-    const { state } = await ended(synod, (await synod.queue.push("work", null)).task);
-    assert.deepEqual([state, calls.slice(-2)], ["cancelled", [`${cancelledIn} 2`, "close 2"]]);
-  });
-
-test("one name serves the refunds of several items", async (context) => {
-  const [{ synod }, { call, paid }] = [connect(), bankWith("book inn", "book lodge")];
-  working(context, synod, async (task) => {
-    for (const hotel of ["inn", "lodge"]) {
-      await task.step(`charge ${hotel}`, ({ key }) => call("charge", key));
-      await task.step(`book ${hotel}`, () => call(`book ${hotel}`)).catch(() => task.step("refund", ({ key }) => call("refund", key)));
-    }
-  }, { strict: true });
-  const { state } = await ended(synod, (await synod.queue.push("work", null)).task);
-  assert.deepEqual([state, paid()], ["done", ["charge", "charge", "refund", "refund"]]);
+test("a cancel ends the items that have not begun", async (context) => {
+  const [{ synod }, calls] = [connect(), /** @type {number[]} */ ([])];
+  working(context, synod, (task) => task.each("bill", [0, 1, 2, 3], async (item) => void (calls.push(item) === 2 && (await synod.queue.cancel(task.id)))), { cancelGraceMs: 600_000 });
+  assert.deepEqual([(await ended(synod, (await synod.queue.push("work")).task)).state, calls], ["cancelled", [0, 1]]);
 });
 
-test("the cleanup of an item runs after the cancel, also if only its name has a number", async (context) => {
-  const [{ synod }, stopped] = [connect(), /** @type {number[]} */ ([])];
+test("after force no item takes the record of another", async (context) => {
+  const [{ synod }, paid, faults] = [connect(), /** @type {string[]} */ ([]), new Set(["b"])];
   working(context, synod, async (task) => {
-    for (const item of [1, 2, 3])
-      try {
-        await task.step("start", async () => void (item === 2 && (await synod.queue.cancel(task.id))));
-        await task.sleep("work", 0);
-      } finally {
-        await task.step(`stop ${item}`, () => stopped.push(item));
-      }
-  }, { cancelGraceMs: 600_000 });
-  const { state } = await ended(synod, (await synod.queue.push("work", null)).task);
-  assert.deepEqual([state, stopped], ["cancelled", [1, 2]]);
+    const errors = /** @type {Error[]} */ ([]);
+    for (const item of "abc")
+      await task.step("check", () => assert.ok(!faults.delete(item)))
+        .then(() => task.step("pay", () => paid.push(item)), (/** @type {Error} */ error) => errors.push(error));
+    if (errors[0]) throw errors[0];
+  });
+  const { task } = await synod.queue.push("work");
+  await ended(synod, task);
+  await synod.queue.retry(task, { force: true });
+  assert.match(String((await ended(synod, task)).history.at(-1)?.reason), /\(rule 6\)/);
+  assert.deepEqual(paid, ["a", "c"]);
+});
+
+test("force repeats only the failed item of a batch", async (context) => {
+  const { synod } = connect();
+  const keys = /** @type {string[]} */ ([]);
+  working(context, synod, async (task) => {
+    const errors = /** @type {Error[]} */ ([]);
+    for (let item = 0; item < 3; item++)
+      await task.step(`debit ${item}`, ({ key }) => (keys.push(key) === 2 ? Promise.reject(new Error("busy")) : null))
+        .then(() => task.step(`slip ${item}`, () => null), (/** @type {Error} */ error) => errors.push(error));
+    if (errors[0]) throw errors[0];
+  });
+  const { task } = await synod.queue.push("work", null);
+  assert.equal((await ended(synod, task)).state, "dead");
+  await synod.queue.retry(task, { force: true });
+  assert.deepEqual([(await ended(synod, task)).state, keys.slice(3)], ["done", [keys[1]]]);
+});
+
+test("a forced step may keep its place in a pool", async (context) => {
+  const { synod } = connect();
+  const calls = /** @type {number[]} */ ([]);
+  working(context, synod, async (task) => {
+    const [items, errors, last] = [[0, 1, 2, 3], /** @type {Error[]} */ ([]), new EventTarget()];
+    const debit = async (/** @type {number} */ item) => {
+      if (calls.push(item) === 1) throw new Error("busy");
+      if (item === 1) await once(last, "begun");
+      if (item === 3) last.dispatchEvent(new Event("begun"));
+    };
+    const bill = async () => {
+      for (let item; (item = items.shift()) !== undefined; )
+        await task.step(`debit ${item}`, debit.bind(null, item)).catch((/** @type {Error} */ error) => errors.push(error));
+    };
+    await Promise.all([bill(), bill()]);
+    if (errors[0]) throw errors[0];
+  });
+  const { task } = await synod.queue.push("work", null);
+  assert.equal((await ended(synod, task)).state, "dead");
+  await synod.queue.retry(task, { force: true });
+  assert.deepEqual([(await ended(synod, task)).state, calls], ["done", [0, 1, 2, 3, 0]]);
 });

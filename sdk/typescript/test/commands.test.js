@@ -13,7 +13,7 @@ import { channel, first, spaces, working } from "./support/workers.js";
 const connect = spaces();
 
 /** @type {(context: import("node:test").TestContext, synod: Synod, handler: import("synod").Handler, options?: object) => Promise<import("synod").verbs.queue.AwaitReply>} */
-async function outcome(context, synod, handler, options = { strict: true }) {
+async function outcome(context, synod, handler, options = {}) {
   const { task } = await synod.queue.push("work", null, { backoffMs: 0, attemptsMax: 2, budget: 1 });
   const end = working(context, synod, handler, options);
   return synod.queue.await(task, { waitMs: 30_000 }).finally(end);
@@ -29,6 +29,7 @@ const count = (/** @type {Synod} */ own) => own.kv.value("n");
 /** @type {Record<string, [Send, ((synod: Synod) => Promise<unknown>)?]>} */
 const effects = {
   plain: [add],
+  "a command without a key": [(_, task) => add(task.client)],
   asAgent: [(own) => add(own.asAgent("heron"))],
   inSpace: [(own) => add(own.inSpace("b").asAgent("heron")), (own) => count(own.inSpace("b"))],
   txn: [(own) => Promise.resolve(own.txn()).then((txn) => (void add(txn), txn.commit()))],
@@ -57,7 +58,7 @@ for (const [name, [send, read = count]] of Object.entries(effects))
     const options = { signal: stop.signal, bid: () => 1 };
     const helpers = [synod.queue.work("count", () => add(synod), options), synod.mail.work("count", () => add(synod), options), synod.auction.work("count", () => add(synod), options)];
     context.after(() => (stop.abort(), Promise.all(helpers)));
-    const [heron, wren] = ["heron", "wren"].map((name) => ({ name, strict: true, graceMs: 0 }));
+    const [heron, wren] = ["heron", "wren"].map((name) => ({ name, graceMs: 0 }));
     const end = working(context, synod, inStep((own, task) => send(own, task).finally(sent.open).then(() => latch().opened)), heron);
     await sent.opened.then(end);
     working(context, synod, inStep(send), wren);
@@ -67,7 +68,6 @@ for (const [name, [send, read = count]] of Object.entries(effects))
 
 /** @type {Record<string, Send>} */
 const misuses = {
-  "has no request key": (_, task) => add(task.client),
   "twice with one request key": (own) => Promise.all([add(own), add(own)]),
   "other content": (own) => add(own).then(() => own.kv.put("n", 2)),
   "name of the worker": (own) => add(own.inSpace("other")),
@@ -81,11 +81,9 @@ const misuses = {
 
 for (const [text, send] of Object.entries(misuses))
   test(`a misuse is reported: ${text}`, async (context) => {
-    const { synod, warnings } = connect();
+    const { synod } = connect();
     const handler = inStep((own, task) => send(own, task).catch(() => undefined));
     assert.match((await outcome(context, synod, handler)).reason ?? "", new RegExp(text));
-    assert.equal((await outcome(context, synod, handler, {})).state, "done");
-    assert.match(warnings.join(), new RegExp(text));
   });
 
 test("a step sends nothing after its timeout", async (context) => {
@@ -145,7 +143,7 @@ test("a program of `synod work` pushes into its run", async () => {
   assert.equal((await synod.queue.list("letters", { label: "tenant=1" })).tasks.length, 1);
 });
 
-test("a strict task fails if JSON loses a part of its result", async (context) => {
+test("a task fails if JSON loses a part of its result", async (context) => {
   for (const part of [new Map([[1, 2]]), new Set([1]), NaN])
     assert.match((await outcome(context, connect().synod, () => ({ part }))).reason ?? "", /JSON cannot keep/);
 });

@@ -76,16 +76,16 @@ test("a block that has lost a race keeps its key until its step has ended", asyn
 
 test("a hold that is not awaited is no success", async (context) => {
   const { synod } = connect();
-  working(context, synod, (task) => void task.hold("key", () => task.step("pay", () => 1)), { strict: true });
+  working(context, synod, (task) => void task.hold("key", () => task.step("pay", () => 1)));
   const { state, reason } = await synod.queue.await((await synod.queue.push("work")).task, { waitMs: 30_000 });
   assert.match(`${state}: ${reason}`, /^dead: .*the hold of `key` was never awaited/);
 });
 
-test("a strict task dies at once if it has compensated for the timeout of a hold", async (context) => {
+test("a task dies at once if it has compensated for the timeout of a hold", async (context) => {
   const { synod } = connect();
   await synod.queue.push("others", null, { exclusive: "key" });
-  const refund = (/** @type {import("synod").Task} */ task, /** @type {Error} */ error) => task.step("refund", () => null).then(() => Promise.reject(error));
-  working(context, synod, (task) => task.hold("key", () => null, { timeoutMs: 10 }).catch((/** @type {Error} */ error) => refund(task, error)), { strict: true });
+  const refund = (/** @type {import("synod").Task} */ task, /** @type {Error} */ error) => task.step("refund", () => null, { shielded: true }).then(() => Promise.reject(error));
+  working(context, synod, (task) => task.hold("key", () => null, { timeoutMs: 10 }).catch((/** @type {Error} */ error) => refund(task, error)));
   const end = await ended(synod, (await synod.queue.push("work", null)).task);
   assert.deepEqual([end.state, end.attempts], ["dead", 1]);
 });

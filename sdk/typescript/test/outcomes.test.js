@@ -38,10 +38,10 @@ async function call(fields = {}, path = "chat/completions") {
   return (await fetch(`http://127.0.0.1:${port}/v1/${path}`, { method: "POST", body })).text();
 }
 
-/** Runs a strict task to its end, and says yes to its questions. @param {import("node:test").TestContext} context @param {import("synod").Handler} handler */
+/** Runs a task to its end, and says yes to its questions. @param {import("node:test").TestContext} context @param {import("synod").Handler} handler */
 async function approved(context, handler) {
   const { synod } = connect();
-  working(context, synod, handler, { strict: true });
+  working(context, synod, handler);
   const { task } = await synod.queue.push("work", null, { budget: 1, attemptsMax: 2, backoffMs: 0 });
   for await (const { data } of synod.events({ after: "0", event: "queue.parked,queue.finished,queue.failed" }))
     if (data.question) await synod.queue.answer(task, "yes");
@@ -138,10 +138,10 @@ for (const end of ["cancel", "budget", "cancel at the question"])
       };
       const trip = (/** @type {import("synod").Task} */ task) =>
         (shape === "nested" ? task.step("agent", () => agent(task)) : agent(task)).catch(async (error) => {
-          if (error instanceof TaskCancelled) await task.step("undo", () => undone++);
+          if (error instanceof TaskCancelled) await task.step("undo", () => undone++, { shielded: true });
           throw error;
         });
-      working(context, synod, trip, { strict: true, cancelGraceMs: 600_000 });
+      working(context, synod, trip, { cancelGraceMs: 600_000 });
       if (end.endsWith("question")) {
         for await (const { data } of synod.events({ after: "0", event: "queue.parked" })) if (data.question) break;
         await synod.queue.cancel([own]);
@@ -177,11 +177,11 @@ for (const replay of [false, true])
             await shapes[shape]?.(task);
             await task.step("ship", () => books.push("ship"));
           } catch (error) {
-            if (error instanceof TaskCancelled) await task.step("refund", () => books.push("refund"));
+            if (error instanceof TaskCancelled) await task.step("refund", () => books.push("refund"), { shielded: true });
             throw error;
           }
         };
-        working(context, synod, order, { strict: true, cancelGraceMs: 600_000 });
+        working(context, synod, order, { cancelGraceMs: 600_000 });
         const { task } = await synod.queue.push("work", null, { budget: 0.0001, unattended: shape !== "before" });
         if (shape === "before") await happens(synod, "suspended", task).then(() => synod.queue.cancel([task]));
         const { state } = await ended(synod, task);
@@ -198,7 +198,7 @@ for (const trouble of ["stream", "rate limit"])
   test(`a saga does not go on after it has compensated for a ${trouble}`, async (context) => {
     const { state } = await approved(context, (task) =>
       (trouble === "stream" ? call({ stream: true }) : task.step("hotel", () => calls++ || Promise.reject(new RateLimitedError(1)))).catch(async (error) => {
-        await task.step("undo", () => 1);
+        await task.step("undo", () => 1, { shielded: true });
         throw error;
       }),
     );
@@ -232,7 +232,7 @@ for (const [isSlow, isSubAgent] of [[false, false], [true, false], [false, true]
       let talk = Promise.resolve();
       const top = (/** @type {ReturnType<typeof clockOf>} */ pass) => (isSubAgent ? step("helper", () => (talk = agent(pass)))() : (talk = agent(pass)));
       await assert.rejects(task.step("agent", (own) => top(clockOf(own)), { timeoutMs: 500 }), { name: "TimeoutError" });
-      await task.step("undo", async () => void (books.push("undo"), undone.open(), await talk, isSlow && (await over.opened)));
+      await task.step("undo", async () => void (books.push("undo"), undone.open(), await talk, isSlow && (await over.opened)), { shielded: true });
     });
     assert.deepEqual([state, calls, books], ["done", 1, isSlow ? ["undo", "first"] : ["first", "undo"]]);
     assert.equal(String(warnings).includes("still running when the step around it timed out"), isSlow);
@@ -301,10 +301,10 @@ test("a cancel that a framework wraps after its sub-agent has had it stays a can
       await step("helper", () => task.step("book", () => synod.queue.cancel([task.id])).then(() => call()))().catch(String);
       await call().catch((cause) => Promise.reject(new Error("cannot read the response", { cause })));
     }).catch(async (/** @type {Error} */ error) => {
-      await task.step("refund", () => error instanceof TaskCancelled);
+      await task.step("refund", () => error instanceof TaskCancelled, { shielded: true });
       throw error;
     });
-  working(context, synod, order, { strict: true, cancelGraceMs: 600_000 });
+  working(context, synod, order, { cancelGraceMs: 600_000 });
   const { task, state } = await ended(synod, (await synod.queue.push("work")).task);
   assert.deepEqual([state, (await synod.queue.steps(task)).steps.at(-1)?.result], ["cancelled", true]);
 });
@@ -344,7 +344,7 @@ test("after the error of a tool its running sibling ends before the compensation
       await Promise.all([tools, others]);
     };
     await assert.rejects(task.step("agent", agent), /sold out/);
-    await task.step("undo", () => books.push("undo"));
+    await task.step("undo", () => books.push("undo"), { shielded: true });
   });
   assert.deepEqual([state, books, steps.filter(({ name }) => name === "late")], ["done", ["cake", "undo"], []]);
 });
@@ -375,7 +375,7 @@ for (const around of ["step", "tries", "pauses", "nested", "tool"])
       const body = { nested, tool: () => call().then(() => step("order", block)()).catch(String) }[around] ?? block;
       await (around === "step" ? nested() : task.step("outer", async () => body(), { retries: 1, backoffMs: around === "pauses" ? 50 : 0 }).catch(String));
       await task.ask("Go on?");
-    }, { strict: true });
+    });
     for (const body of [true, false].flatMap((hasSteps) => ["read", "write", "check"].flatMap((fails) => [1, 2].map((times) => ({ hasSteps, fails, times }))))) {
       books.length = 0;
       const { task } = await synod.queue.push("work", body, { backoffMs: 0 });
@@ -399,9 +399,9 @@ for (const reads of [false, true])
         await task.step("notify", () => 1);
         throw error;
       }));
-    const { task, state, history } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
-    if (reads) assert.deepEqual([state, writes, history.at(-1)?.reason.includes(`retry ${task} --from account`)], ["dead", [true], true]);
-    if (reads) await synod.queue.retry([task], { from: "account" });
+    const { task, state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+    assert.deepEqual([state, writes], ["dead", [true]]);
+    await synod.queue.retry([task], { from: "account", force: true });
     assert.deepEqual([(await ended(synod, task)).state, writes], ["done", [true, true]]);
   });
 
@@ -411,7 +411,7 @@ test("a step that times out frees its key", async (context) => {
     const book = (/** @type {ReturnType<typeof clockOf>} */ pass) => task.hold("account", () => pass(1_000).then(() => over.opened));
     await assert.rejects(task.step("book", (own) => book(clockOf(own)), { timeoutMs: 500 }), { name: "TimeoutError" });
     over.open();
-    await task.hold("account", () => task.step("undo", () => 1), { timeoutMs: 20_000 });
+    await task.hold("account", () => task.step("undo", () => 1, { shielded: true }), { timeoutMs: 20_000 });
   });
   assert.equal(state, "done");
 });
@@ -451,18 +451,16 @@ test("a nested block enters with the same fence", async (context) => {
   assert.equal(state, "done");
 });
 
-for (const shielded of [false, true])
-  test(`a cancel does not take the hold of a compensation: ${shielded}`, async (context) => {
-    const { synod } = connect();
-    let restocked = 0;
-    working(context, synod, async (task) => {
-      await task.step("ship", () => assert(shielded)).catch(String);
-      await task.step("refund", () => synod.queue.cancel([task.id]), { shielded });
-      await task.hold("account", () => task.step("restock", () => restocked++, { shielded }), { shielded });
-    }, { strict: true, cancelGraceMs: 600_000 });
-    await ended(synod, (await synod.queue.push("work")).task);
-    assert.equal(restocked, 1);
-  });
+test("a cancel does not take the hold of a compensation", async (context) => {
+  const [{ synod }, shielded] = [connect(), { shielded: true }];
+  let restocked = 0;
+  working(context, synod, async (task) => {
+    await task.step("refund", () => synod.queue.cancel([task.id]), shielded);
+    await task.hold("account", () => task.step("restock", () => restocked++, shielded), shielded);
+  }, { cancelGraceMs: 600_000 });
+  await ended(synod, (await synod.queue.push("work")).task);
+  assert.equal(restocked, 1);
+});
 
 test("a tool that waits for the key of a failed sibling gets it in the next try", async (context) => {
   const books = /** @type {string[]} */ ([]);
@@ -487,7 +485,7 @@ for (const by of ["attempt", "try", "handler"])
     working(context, synod, (task) => {
       const block = () => task.hold("account", () => 1, { timeoutMs: 0 }).catch(async (error) => {
         await synod.queue.cancel([holder]);
-        if (by === "handler") await task.step("refund", () => 1);
+        if (by === "handler") await task.step("refund", () => 1, { shielded: true });
         throw error;
       });
       return by === "try" ? task.step("book", block, { retries: 1, backoffMs: 0 }) : block();
@@ -500,10 +498,10 @@ test("a key stays while a branch ends its work under another", async (context) =
   const { synod } = connect();
   let writes = 0;
   working(context, synod, (task) => {
-    const blocks = [1, 9].map((reads) => task.hold(`key${reads}`, async () => {
+    const blocks = [1, 9].map((reads) => task.step(`branch ${reads}`, () => task.hold(`key${reads}`, async () => {
       for (let n = 0; n < reads; n++) await task.step(`read ${reads}`, () => n);
       await task.step(`write ${reads}`, () => assert(writes++));
-    }));
+    })));
     return Promise.allSettled(blocks).then(() => Promise.all(blocks));
   });
   assert.equal((await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task)).state, "done");

@@ -44,16 +44,17 @@ test("the programs of the page do what it says", async (context) => {
   const { synod, effects, act, push, run, resumed } = setUp(context);
   /** @type {[Handler, object][]} */
   const workers = [];
-  const services = ["charge", "debit", "remind", "send", "refund", "screen"].map((name) => [name, (body = "") => act(name, ["charge", body].includes(name) ? 9 : 0)]);
-  const work = (/** @type {[string, Handler, object]} */ ...[, ...worker]) => workers.push(worker);
+  const services = ["charge", "debit", "remind", "send", "refund", "screen", "report"].map((name) => [name, (body = "") => act(name, ["charge", body].includes(name) ? 9 : 0)]);
+  const work = (/** @type {[string, Handler, object?]} */ ...[, handler, options = {}]) => workers.push([handler, options]);
   const code = [...PAGE.matchAll(/```js\n(.*?)```/gs)].map(([, block]) => block).join("");
   const names = { ...Object.fromEntries(services), Declined, DAY: 50, synod: { queue: { work } } };
   Reflect.apply(compileFunction(code, [], { contextExtensions: [names] }), undefined, []);
-  const [order, invoice, ship, signup] = workers;
-  assert.ok(order && invoice && ship && signup);
+  const [order, invoice, ship, bill, signup] = workers;
+  assert.ok(order && invoice && ship && bill && signup);
   assert.deepEqual([(await resumed(...order)).result, effects.splice(0)], ["debit", ["charge", "debit"]]);
   assert.deepEqual([(await run(...invoice)).state, effects.splice(0).length], ["done", 3]);
   assert.deepEqual([(await run(...ship, "send")).state, effects.splice(0)], ["dead", ["debit", "send", "send", "send", "refund"]]);
+  assert.deepEqual([(await run(...bill, "a")).result, effects.splice(0)], ["report", ["screen", "debit", "report"]]);
   await resumed(...signup, (task) => task.step("debit", () => act("debit")).then(() => task.receive("delivered")));
   assert.deepEqual([(await resumed(...signup)).result, effects.splice(0)], ["ok", ["debit", "screen", "debit"]]);
   working(context, synod, ...ship);
@@ -63,38 +64,26 @@ test("the programs of the page do what it says", async (context) => {
   assert.deepEqual([(await ended(synod, task)).state, effects], ["cancelled", ["debit", "send", "refund"]]);
 });
 
-for (const strict of [false, true]) {
-  test(`a renamed step and a followed failure are reported; strict: ${strict}`, async (context) => {
-    const { effects, act, run, resumed, why } = setUp(context);
-    /** @type {(name: string) => Handler} */
-    const code = (name) => (task) => task.step(name, () => act("pay")).then(() => task.receive("delivered"));
-    assert.match(await why((await resumed(code("new"), { strict }, code("old"))).task), /must be deterministic/);
-    const saga = await run((task) => task.step("ship", () => act("ship", 1)).finally(() => task.step("notify", () => null)), { strict });
-    assert.match(await why(saga.task), /`notify` followed/);
-    assert.deepEqual(effects, strict ? ["pay", "ship"] : ["pay", "pay", "ship", "ship"]);
-  });
+test("a renamed step and a followed failure are reported", async (context) => {
+  const { effects, act, run, resumed, why } = setUp(context);
+  /** @type {(name: string) => Handler} */
+  const code = (name) => (task) => task.step(name, () => act("pay")).then(() => task.receive("delivered"));
+  assert.match(await why((await resumed(code("new"), {}, code("old"))).task), /must be deterministic/);
+  const saga = await run((task) => task.step("ship", () => act("ship", 1)).finally(() => task.step("notify", () => null)));
+  assert.match(await why(saga.task), /`notify` followed/);
+  assert.deepEqual(effects, ["pay", "ship"]);
+});
 
-  test(`values come back; strict: ${strict}`, async (context) => {
-    const { run, resumed } = setUp(context);
-    const exact = strict ? [{ at: new Date(7), bytes: Buffer.from("a"), n: 1n }, [undefined], new URL("https://a.example/")] : [];
-    const values = [new Map([[1, new Set([{ $: NaN }])]]), { $: "Map" }, "é".repeat(600_000), new Uint8Array(2e6), new Set(["x".repeat(2e6)]), ...exact];
-    const { state } = await resumed(async (task) => {
-      for (const value of values) assert.deepEqual(await task.step("value", () => value), value);
-      await task.receive("delivered");
-    }, { strict });
-    const { history } = await run((task) => task.step("odd", () => ({ reply: new Response() })), { strict });
-    assert.deepEqual([state, /reply is a Response/.test(history[0]?.reason ?? "")], ["done", strict]);
+test("values come back", async (context) => {
+  const { run, resumed } = setUp(context);
+  const exact = [{ at: new Date(7), bytes: Buffer.from("a"), n: 1n }, [undefined], new URL("https://a.example/")];
+  const values = [new Map([[1, new Set([{ $: NaN }])]]), { $: "Map" }, "é".repeat(600_000), new Uint8Array(2e6), new Set(["x".repeat(2e6)]), ...exact];
+  const { state } = await resumed(async (task) => {
+    for (const value of values) assert.deepEqual(await task.step("value", () => value), value);
+    await task.receive("delivered");
   });
-}
-
-test("a step is repeated only if the copy of its error lacks something", async (context) => {
-  const { effects, act, resumed } = setUp(context);
-  for (const needs of ["status", "headers"]) {
-    const read = (/** @type {Declined} */ { response }) => (needs === "status" ? response.status === 402 : response.headers.has("content-type"));
-    const { result, attempts } = await resumed(async (task) => [await task.step("card", () => act(needs, 9)).catch(read), await task.receive("delivered")]);
-    assert.deepEqual([result, attempts], [[true, "ok"], 1]);
-  }
-  assert.deepEqual(effects, ["status", "headers", "headers"]);
+  const { history } = await run((task) => task.step("odd", () => ({ reply: new Response() })));
+  assert.deepEqual([state, /reply is a Response/.test(history[0]?.reason ?? "")], ["done", true]);
 });
 
 test("timeouts, the time and a random number stay as they were", async (context) => {
@@ -107,17 +96,17 @@ test("timeouts, the time and a random number stay as they were", async (context)
     const [winner] = await task.first(task.step("slow", slow), task.sleep("limit", 200));
     runs.push([late, winner, await task.ask("Now?", [], { timeoutMs: 0 }), await task.now(), await task.random()]);
     await task.receive("delivered");
-  }, { strict: true });
+  });
   assert.deepEqual([runs[0]?.slice(0, 3), runs[1], effects.length], [["TimeoutError", 1, undefined], runs[0], 3]);
 });
 
 test("a wait that cannot work is reported", async (context) => {
   const { run } = setUp(context);
-  const locked = await run(async (task) => [await task.client.lock.hold("account"), await task.receive("go")], { strict: true });
+  const locked = await run(async (task) => [await task.client.lock.hold("account"), await task.receive("go")]);
   assert.match(locked.history[0]?.reason ?? "", /the lock on `account`/);
   const raced = await run(async (task) => {
     for (let day = 0; day < 2; day++) await Promise.race([task.receive("paid"), task.sleep("day", 0)]);
-  }, { strict: true });
+  });
   assert.match(raced.history[0]?.reason ?? "", /`paid` is still open/);
 });
 

@@ -10,7 +10,7 @@ import { spaces, working } from "./support/workers.js";
 /** @typedef {import("synod").Handler} Handler */
 
 const connect = spaces();
-const SAGA = { strict: true, cancelGraceMs: 600_000 };
+const [SAGA, SHIELDED] = [{ cancelGraceMs: 600_000 }, { shielded: true }];
 
 for (const trouble of ["send", "timeout", "own"])
   test(`a cancel at any effect leaves no debit without its refund: ${trouble}`, async (context) => {
@@ -29,16 +29,14 @@ for (const trouble of ["send", "timeout", "own"])
         }
         if (name === trouble || (name === "unpack" && isFirst)) throw new Error("the service says no");
       };
-      await task.hold("account", () => task.step("debit", effect));
-      try {
+      await task.saga(async ({ undo }) => {
+        for (const name of ["refund", "unpack"]) undo(name, effect, { retries: 1, backoffMs: 10 });
+        await task.step("debit", effect);
         await task.step("send", effect, { retries: 0 });
         if (trouble === "own" || !(await task.receive("delivered", { timeoutMs: 0 }))) throw new Error("not delivered");
-      } catch {
-        // Nothing tells the SDK of an error that the program throws without a failure or a timeout.
-        for (const name of ["unpack", "refund"]) await task.step(name, effect, { retries: 1, backoffMs: 10, shielded: trouble === "own" });
-      }
+      }).catch(String);
     };
-    working(context, synod, (task) => (isNested ? task.step("order", () => order(task)) : order(task)), { ...SAGA, name: "shop" });
+    working(context, synod, (task) => (isNested ? task.step("order", () => order(task)) : order(task)), { name: "shop" });
     for (at of ["debit", "send", "unpack", "refund"])
       for (isInterrupted of [false, true])
         for (isNested of [false, true]) {
@@ -98,23 +96,6 @@ test("an order does not go on after a child has compensated", async (context) =>
   assert.deepEqual([state, tries], ["dead", 1]);
 });
 
-for (const [shape, count] of Object.entries({ question: 0, loop: 10, own: 20 }))
-  test(`the shield of a failure also ends inside of a step: ${shape}`, async (context) => {
-    const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
-    working(context, synod, async (task) => {
-      const choose = async () => {
-        if (shape === "question") await task.ask("Which?");
-        for (let n = 0; n < 20; n++) await task.step("think", () => books.push("think"));
-      };
-      await task.step("coupon", () => synod.queue.cancel([task.id]).then(() => Promise.reject(new Error("expired")))).catch(String);
-      await task.step("choose", choose, { retries: 2, shielded: shape === "own" })
-        .then(() => task.receive("returned"))
-        .catch(() => task.step("refund", () => books.push("refund")));
-    }, SAGA);
-    const { state } = await ended(synod, (await synod.queue.push("work")).task);
-    assert.deepEqual([state, books], ["cancelled", [...Array(count).fill("think"), "refund"]]);
-  });
-
 test("a cancel between two tries leaves a warning", async (context) => {
   const { synod } = connect();
   const pay = (/** @type {number} */ task) => synod.queue.cancel([task]).then(() => Promise.reject(new Error("no reply")));
@@ -130,7 +111,7 @@ test("a cancel outlasts a step that keeps failing", async (context) => {
     try {
       await task.step("book", () => synod.queue.cancel([task.id]).then(() => Promise.reject(new Error("no reply"))));
     } catch (error) {
-      if (error instanceof TaskCancelled) await task.step("refund", () => books.push("refund"));
+      if (error instanceof TaskCancelled) await task.step("refund", () => books.push("refund"), SHIELDED);
       throw error;
     }
   }, SAGA);
@@ -150,7 +131,7 @@ test("a cancelled tree is undone from its leaves upwards", async (context) => {
       else await task.gather([await task.spawn("work", task.body - 1)]);
       await task.receive("arrived");
     } catch (error) {
-      await task.step("undo", () => undone.push(Number(task.body)));
+      await task.step("undo", () => undone.push(Number(task.body)), SHIELDED);
       throw error;
     }
   };
@@ -164,7 +145,7 @@ test("no step begins after a cancel that meets the end of a budget", async (cont
   const books = [];
   const order = async (/** @type {import("synod").Task} */ task) => {
     await task.step("draft", async ({ used }) => (await synod.queue.cancel([task.id]), used({ calls: 1 })));
-    await task.step("submit", () => books.push("submit")).catch(() => task.step("refund", () => books.push("refund")));
+    await task.step("submit", () => books.push("submit")).catch(() => task.step("refund", () => books.push("refund"), SHIELDED));
   };
   working(context, synod, order, SAGA);
   const { state } = await ended(synod, (await synod.queue.push("work", null, { budget: { calls: 1 } })).task);
@@ -194,7 +175,7 @@ for (const paid of [0, 0.01, 0.1])
         await task.client.queue.release(task.id, task.fence);
       };
       await task.step("charge", ({ used }) => used({ dollars: 0.2 }));
-      const undo = (/** @type {string} */ name) => () => task.step(name, () => books.push(name));
+      const undo = (/** @type {string} */ name) => () => task.step(name, () => books.push(name), SHIELDED);
       await task.step("book", book).then(() => task.receive("visited").catch(undo("unbook")), undo("refund"));
     };
     working(context, synod, order, SAGA);
@@ -225,70 +206,31 @@ for (const [what, reason] of /** @type {const} */ ([["ask", /takes a text/], ["d
     assert.match(String(history.at(-1)?.reason), reason);
   });
 
-for (const retries of [undefined, 3])
-  test(`a retry loop does not swallow a cancel, with ${retries ?? "no"} retries in its step`, async (context) => {
-    const { synod } = connect();
-    /** @type {string[]} */
-    const books = [];
-    const order = async (/** @type {import("synod").Task} */ task) => {
-      const bank = async (/** @type {string} */ entry) => {
-        books.push(entry);
-        if (entry === (retries ? "bill" : "pay")) await synod.queue.cancel([task.id]);
-        if (entry === "bill") throw new Error("the service says no");
-      };
-      await task.step("bank", () => bank("pay"));
-      const bill = () => task.step("bank", () => bank("bill"), { retries, backoffMs: 600_000 });
-      const withRetry = async () => {
-        for (let round = 0; round < 3; round++) await bill().catch(() => undefined);
-      };
-      await withRetry();
-      await task.step("bank", () => bank("refund"));
-    };
-    working(context, synod, order, SAGA);
-    const { task } = await synod.queue.push("work");
-    assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["pay", ...(retries ? ["bill"] : []), "refund"]]);
-    assert.match((await synod.queue.why(task)).because.join(), /after its cancel, and gets it again/);
-  });
-
-for (const strict of [false, true])
-  test(`a step with retries repeats the refund inside of it, ${strict ? "with" : "without"} strict`, async (context) => {
-    const { synod } = connect();
-    let [isNested, waits] = [false, false];
-    /** @type {string[]} */
-    const books = [];
-    const order = async (/** @type {import("synod").Task} */ task) => {
-      await task.step("pay", () => synod.queue.cancel([task.id]));
-      try {
-        await (waits ? task.receive("delivered") : task.step("send", () => books.push("send")));
-      } catch (error) {
-        await task.step("refund", () => assert.ok(books.push("refund") > 2)).catch((failure) => {
-          throw strict ? new Error("no refund") : failure;
-        });
-        throw error;
-      }
-    };
-    /** @type {Handler} */
-    const handler = (task) => task.step("order", () => (isNested ? task.step("middle", () => order(task)) : order(task)), { retries: 5, backoffMs: 10 });
-    working(context, synod, handler, { ...SAGA, strict });
-    for (isNested of [false, true])
-      for (waits of [false, true]) {
-        books.length = 0;
-        const { state } = await ended(synod, (await synod.queue.push("work")).task);
-        assert.deepEqual([state, books], ["cancelled", ["refund", "refund", "refund"]], `${isNested} ${waits}`);
-      }
-  });
-
-test("a handler may use the helper whose step has got the cancel", async (context) => {
+test("a step with retries repeats the refund inside of it", async (context) => {
   const { synod } = connect();
+  let [isNested, waits] = [false, false];
   /** @type {string[]} */
   const books = [];
   const order = async (/** @type {import("synod").Task} */ task) => {
-    const bank = (/** @type {string} */ entry) => task.step("bank", () => books.push(entry));
     await task.step("pay", () => synod.queue.cancel([task.id]));
-    await bank("bill").catch(() => bank("refund"));
+    try {
+      await (waits ? task.receive("delivered") : task.step("send", () => books.push("send")));
+    } catch (error) {
+      await task.step("refund", () => assert.ok(books.push("refund") > 2), SHIELDED).catch((failure) => {
+        throw new Error("no refund", { cause: failure });
+      });
+      throw error;
+    }
   };
-  working(context, synod, order, SAGA);
-  assert.deepEqual([(await ended(synod, (await synod.queue.push("work")).task)).state, books], ["cancelled", ["refund"]]);
+  /** @type {Handler} */
+  const handler = (task) => task.step("order", () => (isNested ? task.step("middle", () => order(task)) : order(task)), { retries: 5, backoffMs: 10 });
+  working(context, synod, handler, SAGA);
+  for (isNested of [false, true])
+    for (waits of [false, true]) {
+      books.length = 0;
+      const { state } = await ended(synod, (await synod.queue.push("work")).task);
+      assert.deepEqual([state, books], ["cancelled", ["refund", "refund", "refund"]], `${isNested} ${waits}`);
+    }
 });
 
 test("a cancel between the last pause and the end is refunded", async (context) => {
@@ -297,7 +239,7 @@ test("a cancel between the last pause and the end is refunded", async (context) 
     try {
       await task.sleep("end", 0);
     } catch (error) {
-      await task.step("refund", () => refunded.push(task.id));
+      await task.step("refund", () => refunded.push(task.id), SHIELDED);
       throw error;
     }
     await synod.queue.cancel([task.id]);
@@ -310,3 +252,67 @@ test("a cancel between the last pause and the end is refunded", async (context) 
   for (const task of tasks) assert.equal((await ended(synod, task)).state, "cancelled");
   assert.deepEqual([new Set(refunded), refunded.length], [new Set(tasks), 4]);
 });
+
+test("an unshielded call after a cancel is dead until the code is corrected", async (context) => {
+  const [{ synod, warnings }, books] = [connect(), /** @type {string[]} */ ([])];
+  let shielded = false;
+  working(context, synod, (task) => task.step("order", async () => {
+    await task.step("pay", () => synod.queue.cancel([task.id]));
+    await task.step("bill", () => books.push("bill")).catch(() => task.step("refund", () => books.push("refund"), { shielded })).catch(String);
+  }), SAGA);
+  const { task, state, history } = await ended(synod, (await synod.queue.push("work")).task);
+  assert.deepEqual([state, books], ["dead", []], warnings.join());
+  assert.match(String(history.at(-1)?.reason), /`refund` is called after the cancel, and is not shielded \(rule 8\)/);
+  shielded = true;
+  await synod.queue.retry(task);
+  assert.deepEqual([(await ended(synod, task)).state, books], ["cancelled", ["refund"]]);
+});
+
+test("an undo marks its pushes, which take their request keys from it", async (context) => {
+  const { synod } = connect();
+  working(context, synod, (task) => task.saga(async ({ undo }) => {
+    undo("refund", () => task.client.queue.push("refunds").then(() => assert.ok(task.attempt > 1)));
+    await task.step("write", () => task.client.queue.push("letters").then(() => Promise.reject(new Error("no van"))));
+  }));
+  await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+  assert.deepEqual((await synod.queue.list(undefined, { compensations: true })).tasks.map(({ queue }) => queue), ["refunds"]);
+});
+
+test("a saga begins next to a wait, and is undone if it loses", async (context) => {
+  const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+  working(context, synod, (task) => task.first(() => task.saga(async ({ undo }) => {
+    undo("refund", () => books.push("refund"));
+    await task.step("debit", () => books.push("debit"));
+    await task.receive("delivered");
+  }), task.receive("abort")).then(() => task.step("mail", () => null)));
+  const { task } = await synod.queue.push("work");
+  await happens(synod, "suspended", task);
+  await synod.queue.signal(task, "abort");
+  assert.deepEqual([(await ended(synod, task)).state, books], ["done", ["debit", "refund"]]);
+});
+
+test("an undo from before a forced retry runs anew", async (context) => {
+  const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];
+  working(context, synod, (task) => task.saga(async ({ undo }) => {
+    undo("refund", ({ key }) => keys.push(key));
+    await task.step("debit", ({ key }) => assert.ok(keys.push(key) > 1));
+    await task.receive("delivered");
+  }));
+  const { task } = await synod.queue.push("work");
+  assert.equal((await ended(synod, task)).state, "dead");
+  await synod.queue.retry(task, { force: true });
+  await happens(synod, "suspended", task);
+  await synod.queue.cancel([task]);
+  assert.deepEqual([(await ended(synod, task)).state, keys.length, new Set(keys).size], ["cancelled", 4, 3]);
+});
+
+for (const [words, options] of Object.entries({ "a replay would lose it": {}, "a timeout would cut off": { timeoutMs: 600_000 } }))
+  test(`a saga whose undos could get lost stops: ${words}`, async (context) => {
+    const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
+    working(context, synod, (task) => task.step("order", () => task.saga(({ undo }) => task.each("trip", ["car"], (name) => {
+      undo("refund", () => books.push("refund"));
+      return task.step("debit", () => books.push(name));
+    })), options));
+    const { state, history } = await ended(synod, (await synod.queue.push("work")).task);
+    assert.deepEqual([state, history.at(-1)?.reason.includes(words), books], ["dead", true, []]);
+  });

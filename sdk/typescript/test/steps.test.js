@@ -29,7 +29,7 @@ test("each run gets the same values, and each attempt of a step the same key", a
     runs.push([...run, await task.step("date", () => "1970-01-01", { schema: z.string().transform((day) => new Date(day)) })]);
     if (task.attempt === 2) await again();
   });
-  const decoded = [undefined, null, 0, "", "1970-01-01T00:00:00.000Z", { big: 2n ** 60n, snake_case: 1 }, new Uint8Array([255]), new Date(0)];
+  const decoded = [undefined, null, 0, "", new Date(0), { big: 2n ** 60n, snake_case: 1 }, new Uint8Array([255]), new Date(0)];
   assert.deepEqual(runs, [decoded, decoded]);
   assert.equal(keys[0], keys[1]);
   assert.deepEqual([keys.length, new Set(keys).size, shown.usage?.tokens], [8, 7, 40]);

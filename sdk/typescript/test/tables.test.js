@@ -27,7 +27,7 @@ test("a table has the methods of kv and one grant", async (t) => {
   assert.throws(() => synod.txn().dht("t"), SetupError);
 
   const stop = new AbortController();
-  const work = synod.queue.work("count", (task) => task.step("add", () => task.client.dht("t").increment("n")), {
+  const work = synod.queue.work("count", (task) => task.step("add", () => task.client.asAgent("counter").dht("t").increment("n")), {
     signal: stop.signal,
   });
   await synod.queue.call("count", null, { waitMs: 30_000 }).finally(() => stop.abort());

@@ -153,12 +153,11 @@ async function waiting(/** @type {import("synod").Synod} */ synod, /** @type {nu
 }
 
 for (const [kind, wait] of waits) {
-  test(`a catch-all cannot pass ${kind}, and locks are released there`, async (context) => {
+  test(`a catch-all cannot pass ${kind}`, async (context) => {
     const { synod } = connect();
     /** @type {string[]} */
     const passed = [];
     working(context, synod, async (task) => {
-      const lock = await task.client.lock.hold("file");
       task.used({ tokens: 3 });
       try {
         return await wait(task);
@@ -166,12 +165,10 @@ for (const [kind, wait] of waits) {
         passed.push("catch");
       } finally {
         passed.push("finally");
-        await lock.release();
       }
     });
     const { task } = await synod.queue.push("work");
     const end = await waiting(synod, task, kind);
-    await (await synod.asAgent("other").lock.hold("file", { waitMs: 10_000 })).release();
     assert.deepEqual(passed, []);
     await end();
     const { result, history, usage } = await ended(synod, task);

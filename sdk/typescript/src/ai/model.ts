@@ -75,7 +75,7 @@ export function durableModel(
       `cannot make a model of specification ${model.specificationVersion} durable; upgrade synod, or use version 6 or 7 of the AI SDK`,
     );
   // The framework repeats a failed call with the same prompt. That is the same step: a replay makes one call for both.
-  const failed = new Map<string, { occurrence: number; shield: number }>();
+  const failed = new Map<string, number>();
   /** How often in a row the provider has refused to open a stream. */
   let refusals = 0;
   const isRepeated = (error: unknown): boolean =>
@@ -87,9 +87,7 @@ export function durableModel(
     const prompt = failed.size ? stringify(call.prompt) : "";
     const [{ scope, current }, before] = [task.run, failed.get(prompt)];
     if (current && task.purse.reports.tools.has(scope.path!)) checkCancel(task.run, current.call.seen);
-    // A repetition does not compensate for the failure.
-    const shield = (scope.shield = before?.shield ?? scope.shield);
-    const own = task.run.call("step", "step", agent ? `${agent} model` : "model", before?.occurrence);
+    const own = task.run.call("step", "step", agent ? `${agent} model` : "model", before);
     failed.delete(prompt);
     checkPlace(task.run, own, call.prompt);
     try {
@@ -107,8 +105,8 @@ export function durableModel(
       task.run.troubled.add(own.scope.path);
       if (error instanceof Error && !call.abortSignal?.aborted) troubles.add(error);
       if (hasHistory && TOO_LONG.test(verdict(error)?.message ?? ""))
-        task.run.checks.warn("the conversation is too long for the model; lower `maxBytes` of `history`");
-      failed.set(stringify(call.prompt), { occurrence: own.occurrence, shield });
+        task.run.checks.note("the conversation is too long for the model; lower `maxBytes` of `history`");
+      failed.set(stringify(call.prompt), own.occurrence);
       throw error;
     }
   };
@@ -140,7 +138,7 @@ export function durableModel(
           (error: Error) => {
             const isLast = !call.abortSignal?.aborted && (isOpen || !isRepeated(error));
             if (isLast) refusals = 0;
-            const isPassed = passes(task.run, error) || (isLast && passesToStep(task.run, error));
+            const isPassed = passes(error) || (isLast && passesToStep(task.run, error));
             relay.fail(error, isPassed || call.abortSignal?.aborted);
             if (isPassed) opened({ stream: relay.stream });
             else refused(error);

@@ -17,16 +17,12 @@ interface Consumable {
 /** Converts the output of a tool for the model. */
 export type Conversion = (call: { output: unknown }) => unknown;
 
-/** In other runs a fatal error ends the task at once. */
-const mayCompensate = ({ terms, claimed }: Run): boolean =>
-  Boolean(terms.strict || terms.cancelGraceMs || claimed.cancelling);
-
 /** The errors that were thrown through the framework. */
 const passed = new WeakSet<object>();
 
 /** Whether the handler is to get an error, and notes it if so. */
-export function passes(run: Run, error: unknown): boolean {
-  const isPassed = error instanceof TaskCancelled || (mayCompensate(run) && verdict(error) instanceof FatalError);
+export function passes(error: unknown): boolean {
+  const isPassed = error instanceof TaskCancelled || verdict(error) instanceof FatalError;
   if (isPassed) passed.add(error as Error);
   return isPassed;
 }
@@ -43,7 +39,7 @@ export const wasPassed = (error: unknown): boolean => error instanceof TaskCance
 /** Throws the cancel again if the running code has had it since this outcome: tools catch all errors. */
 export function checkCancel(run: Run, seen: number): void {
   const order = run.replay.records.cancel?.order ?? Infinity;
-  if (seen < order && order <= run.scope.seen && !run.scope.mustEnd) throw cancelled(run);
+  if (seen < order && order <= run.scope.seen && !run.scope.isShielded) throw cancelled(run);
 }
 
 /** Whether a step has failed with which the running tool compensates. No model would read that error. */

@@ -23,7 +23,7 @@ export function checkPlace(run: Run, call: Call, prompt: object): void {
   if (byId.get(call.id)?.input === input) return;
   for (const [id, { name, inside, input: recorded, state }] of byId)
     if (recorded === input && state === "done" && name === call.name && inside === call.inside && own.get(id) !== input)
-      return run.checks.warn(
+      return run.checks.stop(
         `the answer to this prompt is recorded for another call of \`${name}\`; changed code needs \`task.version\`, and parallel agents need different names`,
       );
 }

@@ -5,8 +5,7 @@
 import { FatalError, SynodError } from "../errors.js";
 import { ToolCall as Noted } from "../meter/transcript/calls.js";
 import { Transcript } from "../meter/transcript/transcript.js";
-import { complains, settles } from "../replay/doubts.js";
-import { endsAttempt, leftInDoubt, stopTool } from "../replay/loops.js";
+import { endsAttempt, leftInDoubt, stopTool } from "../replay/doubts.js";
 import type { Terms } from "../replay/steps.js";
 import { stringify } from "../values/json.js";
 import { chain, troubles, verdict } from "../values/providers.js";
@@ -69,9 +68,8 @@ export function durableTools(
       typeof rule === "function" ? await ruling(task, prefix, { ...call, toolName }, () => rule(input, call)) : rule;
     const denial = asks && (await denied(task, { ...call, toolName, input }));
     if (denial) throw new Error(denial);
-    const { toolsInDoubt } = task.run.scope;
-    // A model words its sentences differently.
-    const given = Object.entries(input ?? {}).filter(([, one]) => !(typeof one === "string" && one.includes(" ")));
+    const toolsInDoubt = (task.run.scope.toolsInDoubt ??= new Set());
+    const given = Object.entries(input ?? {});
     const subject = stringify([toolName, given.sort(([a], [b]) => a.localeCompare(b))]) ?? "";
     const outcome: Outcome = await task
       .step(
@@ -80,16 +78,9 @@ export function durableTools(
           const [{ purse, run }, path] = [task, step.scope.path!];
           purse.reports.tools.add(path);
           step.call.isOfTool = true;
-          const { atKey } = step.call;
-          let hasKey = false;
-          step.call.atKey = () => {
-            hasKey = true;
-            atKey?.();
-            if (toolsInDoubt.has(subject)) stopTool(run, toolName);
-          };
+          if (toolsInDoubt.has(subject)) step.call.atKey = () => stopTool(run, toolName);
           const marked = (got: Outcome): Outcome =>
-            leftInDoubt(step.scope) ||
-            (hasKey && !step.scope.hasUndone && complains(got.error === undefined ? got.output : `error: ${got.error}`))
+            leftInDoubt(step.scope) || (step.scope.isKeyed && got.error !== undefined)
               ? { ...got, inDoubt: true }
               : got;
           const noted = new Noted(Transcript.of(task), path, { name: toolName, id: call.toolCallId, input }, agent);
@@ -111,8 +102,7 @@ export function durableTools(
         throw error;
       });
     checkCancel(task.run, seen);
-    for (const [other, name] of toolsInDoubt) if (!outcome.error && settles(toolName, name)) toolsInDoubt.delete(other);
-    if (outcome.inDoubt) toolsInDoubt.set(subject, toolName);
+    if (outcome.inDoubt) toolsInDoubt.add(subject);
     if (outcome.error !== undefined) throw new Error(outcome.error);
     return outcome.output;
   };
@@ -121,7 +111,7 @@ export function durableTools(
     needsApproval: undefined,
     execute: (input, call) =>
       execute(toolName, tool, input, call).catch((error: unknown) => {
-        if (wasPassed(error) || passes(task.run, error)) return error;
+        if (wasPassed(error) || passes(error)) return error;
         throw error;
       }),
     toModelOutput: throwing(tool),
@@ -155,7 +145,7 @@ async function outcomeOf(task: Task<unknown>, running: Promise<unknown>, call: C
   try {
     return { output: await running };
   } catch (error) {
-    if (error instanceof FatalError && passes(task.run, error)) throw error;
+    if (error instanceof FatalError && passes(error)) throw error;
     const { run } = task;
     const [kind, replies] = [verdict(error), run.checks.badReply(error, run.scope.path)];
     const isInDoubt = endsAttempt(run, error);

@@ -1,7 +1,7 @@
-// Checks the commands of a step, which are sent again when the step is repeated.
+// Gives request keys to the commands of a step, which are sent again when the step is repeated, and checks given ones.
 //
-// The SDK does not choose their request keys. Keys by position would drop a payment in a loop that reads what is left, and keys by content would pay again when the content changes.
-// So the program chooses, and this module reports mistakes.
+// The key of a command without one follows from the step, the verb and its position.
+// A repeat with other content then stops the task. A key that followed from the content would pay again.
 
 import { FatalError, Refusal, WithdrawnError } from "../errors.js";
 import type { Step } from "../replay/step.js";
@@ -31,11 +31,11 @@ function log({ logger }: Synod, text: string): void {
   if (logged.size < 1_000 && logged.size < logged.add(text).size) logger.warn(text);
 }
 
-/** @internal Warns, or fails the running task if it is strict. */
-export function report(client: Synod, text: string, isStored = true): void {
+/** @internal Stops the running task. Other work gets a warning. */
+export function report(client: Synod, text: string): void {
   const work = workAround();
   const run = work?.kind === "task" && !work.hasReturned ? (work as Task).run : undefined;
-  if (!run?.terms.strict) return isStored && run?.current ? run.checks.warn(text) : log(client, text);
+  if (!run) return log(client, text);
   const error = new FatalError(text);
   run.troubled.add(run.scope.path);
   run.abort(error);
@@ -51,7 +51,7 @@ function steps({ work }: Synod): Step[] {
 
 /** @internal The key of the step from which the request key of a client is made. */
 export function stepKey(client: Synod): string | undefined {
-  return steps(client).find((step) => client.keying.key?.includes(step.key))?.key;
+  return steps(client).find((step) => client.keying.key?.includes(step.unreadKey))?.unreadKey;
 }
 
 function isGuarded(fields: Fields): boolean {
@@ -95,14 +95,14 @@ export function checkSync(client: Synod): void {
 function withLastingKey(client: Synod, step: Step, path: string): Synod {
   const [{ key, keysOf, workId }, own] = [client.keying, stepKey(client)];
   if (own && LEASING.includes(path)) return client.withOwnKey(undefined);
-  if (own === key && own !== step.key)
+  if (own === key && own !== step.unreadKey)
     report(client, `the step \`${step.name}\` uses the key of an enclosing step; use its own \`key\``);
   if (keysOf !== "agent" || workId === undefined) return client;
   // The agent happens to be this worker.
-  if (own && step.run.terms.strict) return client.withOwnKey(key);
+  if (own) return client.withOwnKey(key);
   report(
     client,
-    `a worker that is not named \`${client.agentName}\` would repeat the command of the step \`${step.name}\`; leave out \`asAgent\`, or use \`strict\` and the step's \`key\``,
+    `a worker that is not named \`${client.agentName}\` would repeat the command of the step \`${step.name}\`; leave out \`asAgent\`, or use the step's \`key\``,
   );
   return client;
 }
@@ -131,18 +131,31 @@ export function checking(client: Synod, path: string, fields: object | string, s
     : send(client);
 }
 
+/** For each try and verb: how many request keys it has used, and the numbers that refused commands have given back. */
+const numbers = new WeakMap<Step, Record<string, { count: number; free: number[] }>>();
+
+/** Sends a command with the next request key of a step. A refused command leaves its key to the next one. */
+function keyed(step: Step, verb: string, send: (key: string) => Promise<object>): Promise<object> {
+  if (!numbers.has(step)) numbers.set(step, {});
+  const own = (numbers.get(step)![verb] ??= { count: 0, free: [] });
+  const number = own.free.pop() ?? ++own.count;
+  return send(`${step.key} ${verb} ${number}`).catch((error: unknown) => {
+    if (error instanceof Refusal) own.free.push(number);
+    throw error;
+  });
+}
+
 async function inStep(client: Synod, step: Step, path: string, fields: object, send: Send): Promise<object> {
   const [{ key, keysOf, workId }, commands] = [client.keying, commandsOf(path, fields)];
+  // A cancel by label leaves the pushes of a shielded step.
+  for (const [name, own] of step.call.isShielded ? commands : [])
+    for (const task of name.startsWith("queue.push") ? ((own.tasks ?? [own]) as Fields[]) : []) task.shielded = true;
   const adding = commands.find(([name]) => ADDING.has(name))?.[0];
   const what = `\`${adding ?? path.replace("/", ".")}\` in the step \`${step.name}\``;
   if (adding && !key && !commands.some(([, own]) => isGuarded(own)))
-    report(
-      client,
-      `${what} has no request key, so a repeated step would carry it out again; use \`task.client.withOptions({ key })\`, or \`task.spawn\` for a task`,
-      false,
-    );
+    return keyed(step, adding, (own) => inStep(client.withOptions({ key: own }), step, path, fields, send));
   if (!key) return send(client);
-  if (adding && workId === undefined && !keysOf)
+  if (adding && (workId === undefined || client.keying.table) && !keysOf)
     report(
       client,
       `in another space, the request key of ${what} depends on the name of the worker; add \`asAgent(NAME)\``,

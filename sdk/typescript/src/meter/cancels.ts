@@ -36,7 +36,7 @@ export async function refusal(run: Run, payer: Payer, why: string, estimate: Fin
       run.checks.note(`${text}; check whether you must undo it`);
     }
   }
-  if (call?.mustEnd || (scope.seen >= order && !scope.isRefused)) return new FatalError(why);
+  if (scope.isShielded) return new FatalError(why);
   const later = records.unclaimed(scope.path, (record) => isActedOn(record) && record.number! < order);
   if (!later) return takeCancel(run, scope);
   const text = `it cannot compensate, because a call before \`${later.name}\` has no step and no money (${why})`;

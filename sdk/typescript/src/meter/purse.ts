@@ -106,7 +106,7 @@ export class Purse {
     if (!block || isBookkeeping(call)) return;
     block.noteStep(Boolean(run.replay.records.outcome(call)));
     if (call.terms && !block.isSettled)
-      run.checks.warn(
+      run.checks.stop(
         `\`task.reserve\` around the wait for \`${call.name.slice(0, 60)}\` counts again; reserve inside of a step`,
       );
   }

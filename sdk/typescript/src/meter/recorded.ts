@@ -199,11 +199,7 @@ export class Memo {
       this.giveBack();
       return refusal.catch(throwing);
     }
-    // Frameworks catch errors and ask again, so after a cancel only a new step may call a model.
-    const seen = run.current?.call.seen ?? 0;
-    const isShielded =
-      scope.mustEnd || (scope.inherited > 0 && scope.seen < (replay.records.cancel?.order ?? Infinity));
-    if (isShielded || (replay.phase !== "cancelling" && seen >= (replay.records.cancel?.order ?? 0))) return undefined;
+    if (scope.isShielded || (replay.phase !== "cancelling" && !replay.records.cancel)) return undefined;
     this.giveBack();
     return throwing(await takeCancel(run, scope));
   }

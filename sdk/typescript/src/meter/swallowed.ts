@@ -6,7 +6,7 @@ import { FatalError, SynodError, TaskCancelled, WithdrawnError } from "../errors
 import { type Identity, pathOf } from "../replay/call.js";
 import type { Run } from "../replay/run.js";
 import type { Step } from "../replay/step.js";
-import { barrier, isInSaga } from "../replay/timeouts.js";
+import { barrier } from "../replay/timeouts.js";
 import { CUT, verdict } from "../values/providers.js";
 
 type Named = Pick<Identity, "inside" | "name">;
@@ -32,8 +32,7 @@ export function isForWorker(error: unknown): error is Error {
 export function passOn(run: Run, step: Step | undefined, error: Error, path: string): void {
   if (barrier(step)) return;
   const isFatal = error instanceof FatalError;
-  if (step && !step.hasEnded && (isFatal ? isInSaga(step) : step.call.hasRetries))
-    return step.giveUp!(error, "its agent failed");
+  if (step && !step.hasEnded && (isFatal || step.call.hasRetries)) return step.giveUp!(error, "its agent failed");
   if (isFatal && run.terms.cancelGraceMs)
     run.checks.note(
       "the fatal error of a tool has bypassed your handler; to handle it, put the agent into `task.step`",
@@ -86,7 +85,7 @@ export class Swallowed {
     for (const [key, { inside, name, error }] of this.open) {
       if (inside) continue;
       const text = `the handler has returned, although \`${name}\` has failed with ${error.name}; check its result, or put the call and its fallback into \`task.step\``;
-      if (key === this.cut) run.checks.warn(text);
+      if (key === this.cut) run.checks.stop(text);
       else note(text);
     }
   }

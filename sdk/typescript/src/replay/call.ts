@@ -3,7 +3,6 @@
 import { blake3, hex } from "../values/blake3.js";
 import { cut } from "../values/reason.js";
 import type { StepsStep, SuspendWait } from "../verbs/queue.js";
-import type { Shifts } from "./shifts.js";
 
 /** The limits of the node, in bytes. */
 export const NAME_MAX = 200;
@@ -56,35 +55,13 @@ export class Branch {
   };
 }
 
-/** A step that may have lost only its answer, or that has got the cancel. */
-export interface Miss {
-  call: Call;
-  /** None if it has returned one. */
+/** A step that may have had its effect. */
+export interface Doubt {
+  name: string;
+  /** Otherwise it has lost a race. */
+  hasFailed: boolean;
   error: unknown;
-  /** The source of its function. */
-  code: string;
-  /** Whether it has read its key, and its failure may have had its effect. */
-  isUnclear?: boolean;
-  /** Whether it has returned `false`, which is also the answer of a step that polls. */
-  isFalse?: boolean;
 }
-
-/** What tells the next round of a loop from a handler that calls the same step. */
-export interface Made {
-  seen: number;
-  /** Has the stack of its call. */
-  site: Error;
-}
-
-/** A step or a spawn that may belong to a batch. */
-export interface Item {
-  call: Call;
-  site: Error;
-}
-
-/** What the same step of all items has in common. Their names differ in the words with digits. */
-export const seriesOf = ({ name }: { name: string }): string =>
-  name.replace(/[\p{L}\d]+/gu, (word) => (/\d/.test(word) ? "0" : word));
 
 /** Code whose calls are counted together: the handler, or one try of a step. */
 export class Scope {
@@ -96,39 +73,20 @@ export class Scope {
   readonly asked = new Set<string>();
   /** The numbers of its agents' outcomes since the handler itself has last begun a step, a child or an agent in it. */
   readonly unhandled = new Set<number>();
-  /** For each batch, the first item that has got the cancel. */
-  readonly cancelledItems = new Map<string, Item>();
-  /** The call that has begun the newest item before the cancel. */
-  opener: Item | undefined;
-  /** Whether items have further steps after such a call. One that stands alone may be a cleanup. */
-  hasFollowers = false;
-  /** Whether a step in it has used its key. */
-  hasKeyedStep = false;
-  /** Those of its calls up to the first one that may need a compensation: it has used its key, or has not ended well. */
-  firstSeries?: Set<string>;
-  /** The words with digits in the name of its newest such call. */
-  numbers = "";
-  shifts?: Shifts;
+  /** Whether it, or a step inside of it, has read its key. */
+  isKeyed = false;
   /** By the names and digests of their steps. */
-  readonly misses = new Map<string, Miss>();
-  /** The failure among them that no step has followed yet. */
-  newestMiss: Miss | undefined;
-  /** In the same way, the newest steps. */
-  readonly made = new Map<string, Made>();
-  /** The names of its steps that return amounts or ids. */
-  readonly counting = new Set<string>();
-  /** Whether a compensation in it has ended well. */
-  hasUndone = false;
-  /** The number of the newest failure of one of its steps with `retries`. */
-  finalFailure: number | undefined;
-  /** The tools that have told their models of a failure that may have had its effect: their names, by what they were given. */
-  readonly toolsInDoubt = new Map<string, string>();
+  doubts?: Map<string, Doubt>;
+  /** What the tools were given that have told their models of a failure in doubt. */
+  toolsInDoubt?: Set<string>;
+  /** In a forced run, the ids of the calls whose outcomes it has got. */
+  got?: Set<string>;
+  /** Whether a call in it has broken rule 8. It gets no record, so that each replay comes to that call again. */
+  isUnrecorded = false;
   /** Whether a step in it has followed the cancel, and has failed. */
   hasFailedUndo = false;
   /** Whether its newest outcome is that of a step. */
   followsStep = false;
-  /** Counts down after a failure. Steps are shielded above 1, and only at 0 does it begin again. */
-  shield = 0;
   /** Whether a paid call in it has got the cancel. */
   isRefused = false;
 
@@ -136,13 +94,9 @@ export class Scope {
     readonly path?: string,
     /** The highest number of an outcome that it has got. */
     public seen = 0,
-    /** The same count for the shield of its step. It never begins again, and has no end if the program has set it. */
-    public inherited = 0,
+    /** Whether its step is shielded, or one around that. */
+    readonly isShielded = false,
   ) {}
-
-  get mustEnd(): boolean {
-    return this.inherited === Infinity;
-  }
 }
 
 /** A step, a spawn or a wait. */
@@ -160,15 +114,14 @@ export interface Call extends Identity {
   isFree?: boolean;
   /** Whether a cancel waits for its end. */
   isShielded?: boolean | undefined;
-  /** Whether the program itself has shielded it, or a step around it. */
-  mustEnd?: boolean | undefined;
   /** Whether it has `retries`, or a step around it has. */
   hasRetries?: boolean | undefined;
+  /** The same for `timeoutMs`. */
+  hasTimeout?: boolean | undefined;
   /** Whether its record says that it was made outside of agents. */
   isMarked?: boolean | undefined;
   /** Whether it is a tool that has begun, or a step that the code of such a tool calls. */
   isOfTool?: boolean | undefined;
-  hasReadKey?: boolean;
   /** Called when it, or a step inside of it, reads its idempotency key. */
   atKey?: (() => void) | undefined;
   /** The record of its newest failed try. */

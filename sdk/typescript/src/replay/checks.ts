@@ -1,36 +1,29 @@
-// Notices where a run cannot keep the contract of replay. That is a warning, or under `strict` the end of the task.
+// Notices where a run cannot keep the contract of replay. That ends the task.
 
 import { type FailedError, FatalError, OutageError, TaskCancelled } from "../errors.js";
 import { CUT, unusableOf, verdict } from "../values/providers.js";
+import { membersOf } from "../values/reason.js";
 import { type Call, type Scope, isBookkeeping, shortened } from "./call.js";
-import type { Described } from "./failures.js";
-import { isMarked, lostAnswer } from "./loops.js";
-import { countUnused } from "./questions.js";
-import { type Shown, repetitionOf } from "./records.js";
+import { lostAnswer } from "./doubts.js";
+import { type Shown, isMarked } from "./records.js";
 import { advice } from "./results.js";
 import type { Run } from "./run.js";
 
-/** Finds the warnings after which a run must still follow its records. */
-const HARMLESS = /` stays, because|lost only its answer|new idempotency key/;
+/** A handler that has caught the cancel this often would never end. */
+const REFUSALS_MAX = 100_000;
 const WARNINGS_MAX = 5;
 const CAUSES_MAX = 1_000;
-/** After this many unused answers in a row, a task fails instead of asking again. */
-const UNUSED_MAX = 3;
 const RULE = "code between calls must be deterministic, and changed code needs `task.version`";
-const CAUTION = "; if it is a compensation, begin at the earliest step whose effect it has undone instead";
+const CAUTION = "; if it is a compensation, begin at the earliest step that it has undone";
 const ADVICE =
   "an answer counts only for the same words and options; make what the question quotes in a `task.step`, or store it with `task.progress` and read it from `task.note`";
 
 /** The checks of one run. */
 export class Checks {
-  /** Whether a departure from the records is still reported. */
-  areOn = false;
   /** Settles when the node has all warnings. */
   sent?: Promise<unknown>;
   /** The recorded failures that the handler has got. */
   readonly thrown = new Map<unknown, Shown>();
-  /** Those of them whose copies lack a property or their class. */
-  readonly copies = new Map<Shown, "property" | "class">();
   /** What the `lock.hold` around a wait has locked. */
   readonly locks = new WeakMap<Call, string>();
   /** The scopes in which the call of a model has found no recorded answer. */
@@ -46,26 +39,28 @@ export class Checks {
   /** The errors and numbers of the children whose deaths the handler has got, by their inputs and names. */
   readonly dead = new Map<string, [FailedError, number]>();
   private readonly warnings = new Set<string>();
+  /** The calls that the handler has made after it got its cancel, and that no shield covers. */
+  private readonly unshielded: Call[] = [];
 
   constructor(private readonly run: Run) {}
 
-  /** Takes the warnings and the records of earlier runs. */
-  begin(warnings: string[], records: Shown[]): void {
-    const { task, terms } = this.run;
-    const warning = warnings.at(-1);
-    // The node has reopened a failure that calls had followed. No replay can follow all records then.
-    const isReopened = warnings.some((one) => one.includes("is tried again, although"));
-    this.run.replay.records.isOutOfTurn = isReopened;
-    this.run.replay.records.isKept = warnings.includes(
-      "an operator has kept results that a repeated step has outdated",
-    );
-    this.areOn = !isReopened && (Boolean(terms.strict) || !warning || HARMLESS.test(warning));
-    if (warning && records.some(({ reopened }) => reopened)) task.holder.logger.warn(`task ${task.id}: ${warning}`);
+  /** Ends the task. */
+  stop(text: string): void {
+    this.run.abort(new FatalError(text));
   }
 
-  warn(text: string): void {
-    if (this.run.terms.strict) this.run.abort(new FatalError(text));
-    else this.note(text);
+  /** Takes a call that breaks rule 8. The task is dead once its shielded steps have run. */
+  noteUnshielded(call: Call): void {
+    for (let step = this.run.current; step; step = step.outer) step.scope.isUnrecorded = step.scope.isRefused = true;
+    if (this.unshielded.push(call) >= REFUSALS_MAX) this.stopUnshielded();
+  }
+
+  stopUnshielded(): void {
+    const [call] = this.unshielded;
+    if (call)
+      this.stop(
+        `the ${call.kind} \`${call.name.slice(0, 60)}\` is called after the cancel, and is not shielded (rule 8); let \`TaskCancelled\` pass, and compensate with \`task.saga\` or \`shielded\`; then a retry of the task goes on`,
+      );
   }
 
   /** A warning that never fails the task. */
@@ -81,15 +76,13 @@ export class Checks {
     this.sent = Promise.allSettled([this.sent, request]);
   }
 
-  /** Reports, once, that the run does not follow its records. */
+  /** Stops a run that does not follow its records. */
   depart(what: string, record: Shown, caution = ""): void {
-    if (this.areOn && this.run.terms.strict && this.run.replay.records.versions.size)
-      void this.passOn(`${what}; ${RULE}`);
-    else if (this.areOn)
-      this.warn(
-        `${what}; ${RULE}; correct the code and retry the task, or to repeat the step, ${advice(this.run.task.id, record)}${caution}`,
-      );
-    this.areOn = false;
+    if (this.run.replay.records.versions.size) return void this.passOn(`${what}; ${RULE}`);
+    const { id } = this.run.task;
+    this.stop(
+      `${what} (rule 6); ${RULE}; correct the code and retry the task; or accept its records with \`synod queue retry ${id} --force\`; or ${advice(id, record)}${caution}`,
+    );
   }
 
   /** Ends the run as in an outage. During a deployment, another worker has the code for this task. */
@@ -98,9 +91,7 @@ export class Checks {
   }
 
   skipped(deed: string, record: Shown): void {
-    const unknown = [...this.copies].findLast(([, lack]) => lack === "class");
-    if (unknown) this.repeat(unknown[0]);
-    else this.depart(`the handler has ${deed} without the recorded ${record.kind} \`${record.name}\``, record, CAUTION);
+    this.depart(`the handler has ${deed} without the recorded ${record.kind} \`${record.name}\``, record, CAUTION);
   }
 
   /** The recorded failures that have led to an error. The search stops at each of them. */
@@ -121,8 +112,6 @@ export class Checks {
   /** Whether an error passes the cancel on. A batch may add the failures from before the cancel. */
   endsCancel(error: unknown): boolean {
     const { cancel } = this.run.replay.records;
-    const membersOf = (one: unknown): unknown[] =>
-      one instanceof AggregateError ? one.errors.flatMap(membersOf) : [one];
     const isEarlier = (one: unknown): boolean => (this.thrown.get(one)?.order ?? Infinity) < cancel!.order!;
     const members = cancel ? membersOf(error) : [];
     const others = members.filter((one) => !(one instanceof TaskCancelled));
@@ -156,37 +145,7 @@ export class Checks {
   }
 
   noteHandledReply(): void {
-    this.note(
-      this.run.terms.strict
-        ? "the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`"
-        : "a model is asked again, although a step followed its unusable reply; make the worker `strict`",
-    );
-  }
-
-  /** Ends the run if its handler has tripped over an incomplete copy: it fails before a record that had followed. */
-  hasTripped(error: unknown): boolean {
-    // Reading a missing property gives a `TypeError` without a cause.
-    const suspects = [
-      ...this.causes(error),
-      ...(error instanceof TypeError ? [...this.thrown.values()].slice(-1) : []),
-    ];
-    const isFollowed = (record: Shown): unknown =>
-      this.run.replay.records.unclaimed(record.inside, ({ number }) => number! > record.order!);
-    const record = suspects.find((record) => this.copies.has(record) && isFollowed(record));
-    if (record) this.repeat(record);
-    return record !== undefined;
-  }
-
-  private repeat(record: Shown): void {
-    const { id, fence } = this.run.task;
-    const name = (record.result as Described).classes?.[0];
-    this.warn(
-      `the copy of ${name} from the step \`${record.name}\` lacks what its handler needs, so such steps run again; add the class to the worker's \`errors\`, and give it plain properties`,
-    );
-    void this.run.endWith((txn) => [
-      txn.queue.step(id, fence, repetitionOf(record).name, { seen: 0 }),
-      txn.queue.release(id, fence),
-    ]);
+    this.note("the unusable reply of a model stays, because a step followed it; to begin again, retry with `--from`");
   }
 
   private get unusedAnswer(): Shown | undefined {
@@ -201,7 +160,7 @@ export class Checks {
     for (const call of replay.waits) {
       const lock = givesBack && this.locks.get(call);
       if (lock)
-        this.warn(
+        this.stop(
           `the lock on \`${lock}\` is released while the task waits for \`${call.name.slice(0, 60)}\`, but what was read under it is replayed; use \`task.hold\``,
         );
       if (unused && call.kind === "answer" && call.inside === unused.inside && !replay.records.byId.has(call.id))
@@ -209,15 +168,10 @@ export class Checks {
     }
   }
 
-  /** Warns about a question that changes between runs, and ends that after a few rounds. */
+  /** Stops a task whose question has changed between runs. */
   private changed(call: Call, unused: Shown): void {
-    const { task } = this.run;
-    const count = countUnused(call, unused);
-    const change = `the answer to ${shown(unused)} was not used, and the question is now ${shown({ name: call.name, options: call.terms?.options })}`;
-    if (count < UNUSED_MAX || task.questions.areRead) return this.warn(`${change}; ${ADVICE}`);
-    // After this record, a retry counts from the beginning.
-    this.tell(task.holder.queue.step(task.id, task.fence, "(unused answer)", { occurrence: unused.number, seen: 0 }));
-    this.run.abort(new FatalError(`the question changed in ${count} runs in a row: ${change}; ${ADVICE}`));
+    const now = shown({ name: call.name, options: call.terms?.options });
+    this.stop(`the answer to ${shown(unused)} was not used, and the question is now ${now}; ${ADVICE}`);
   }
 
   noteLostAnswers(): void {
@@ -230,7 +184,7 @@ export class Checks {
   leaves(): void {
     const { calls, seen } = this.run.replay.root;
     const left = [...calls].find((call) => !call.terms && call.seen === seen && !isBookkeeping(call));
-    if (left) this.warn(`the handler has returned without waiting for \`${left.name.slice(0, 60)}\`; add \`await\``);
+    if (left) this.stop(`the handler has returned without waiting for \`${left.name.slice(0, 60)}\`; add \`await\``);
     this.leavesChildren("has returned");
   }
 
@@ -238,7 +192,7 @@ export class Checks {
   leavesChildren(ends: "has returned" | "restarts"): void {
     const [child, number] = [...this.children.values()].at(-1) ?? [];
     const text = `the handler ${ends} without gathering \`${child?.name.slice(0, 60)}\`, which is cancelled if it is unfinished`;
-    if (number === this.run.replay.root.seen) this.warn(text);
+    if (number === this.run.replay.root.seen) this.stop(text);
     else if (child) this.note(text);
   }
 
@@ -248,10 +202,6 @@ export class Checks {
     task.opened?.swallowed.checkLast(this.run, (text) => this.note(text));
     for (const record of replay.records.byId.values()) {
       if (record.kind !== "step" || isBookkeeping(record)) continue;
-      if (record.reopened)
-        task.holder.logger.warn(
-          `task ${task.id}: the step \`${record.name}\` failed, and the run then took another way; check whether it had its effect`,
-        );
       for (const { path } of record.name.startsWith("model ") && record.state === "done" ? this.paidIn : [])
         if (path === record.inside && !replay.records.isClaimed(record))
           this.note(
@@ -259,18 +209,15 @@ export class Checks {
           );
     }
     this.noteLostAnswers();
-    // A framework resumes past its records.
-    const displaced = !replay.isAdapted && replay.root.shifts?.displaced(task.id, replay.records);
-    if (displaced) this.run.abort(new FatalError(displaced));
     const hold = [...replay.waits].find(
       ({ kind, inside, seen }) => kind === "hold" && !inside && seen === replay.root.seen,
     );
-    if (hold) this.warn(`the hold of \`${hold.name}\` was never awaited, so its function has not run; add \`await\``);
+    if (hold) this.stop(`the hold of \`${hold.name}\` was never awaited, so its function has not run; add \`await\``);
     const unused = this.unusedAnswer;
     if (unused && !unused.inside && !this.run.task.questions.areRead)
-      this.warn(`the answer to ${shown(unused)} was not used; ${ADVICE}`);
+      this.stop(`the answer to ${shown(unused)} was not used; ${ADVICE}`);
     // The loser of a `Promise.race` may have gone on for longer in an earlier run.
-    const skipped = this.areOn && !replay.root.calls.size && replay.expected(undefined);
+    const skipped = !replay.root.calls.size && replay.expected(undefined);
     if (skipped) this.skipped("returned", skipped);
   }
 }

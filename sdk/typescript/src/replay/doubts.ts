@@ -1,100 +1,92 @@
-// Reads from the result of a step whether its answer may be lost, and from a name whether it is a compensation.
+// Rule 7: a step is in doubt if it has read its key, and has lost a race or failed with anything but a `FatalError`.
 //
-// The other SDKs have the same rules, and `sdk/judge/doubts.json` has the cases for all of them.
+// A second call would have another key, and so could pay again. Its scope may not make that call.
+// Without a `digest`, the next item of a loop looks the same. Both are right if the attempt ends with the failure:
+// the next one repeats the failed step under its own key.
 
+import { type FailedError, FatalError, Refusal, SynodError, WithdrawnError } from "../errors.js";
 import { stringify } from "../values/json.js";
+import type { Call, Doubt, Scope } from "./call.js";
+import { type Shown, isMarked } from "./records.js";
+import type { Run } from "./run.js";
+import type { Step } from "./step.js";
 
-const REFUSED =
-  /declin|refus|reject|denied|insufficient|funds|expired|invalid|found|sold|stock|fraud|forbidden|unauthori|limit|honor|balance|too many/i;
-const LOST = /connection|timeout|timed|json|gateway|balancer|idempoten|(: |\()50[234]\b/i;
-/** Finds the fields that explain a failure. */
-const REASONS = /error|status|reason|message|cause|code|result|detail/i;
-const FAILED = /^\s*(error|failed|failure|timeout|unknown)\s*$/i;
-const STATUSES = ["status", "status_code", "statusCode", "http_status", "code"];
-const LOST_STATUSES = [408, 500, 502, 503, 504];
-const KNOWN_STATUSES = [200, 201, 202, 203, 204, 400, 401, 402, 403, 404, 409, 422, 429, ...LOST_STATUSES];
-const OF_MONEY = /^(refund|void|revers)/;
-const OF_ALL = /^(undo|rollback|compensat)/;
-const OF_ONE = /^(cancel|release|revert)/;
-const PAYING = /^(pay|charg|debit|bill)/;
-const LOOKING = /^(look|lookup|find|check|verify|reconcile)$/;
-/** The other words in the name of a lookup. A further one, as in `check debit mandate`, names another subject. */
-const OUTCOMES = /^(status|state|result|outcome|the|for)$/;
-const COMPLAINT = /error|fail|could.?n.t|unable|try again|unavailable|timeout|timed.out|gateway/i;
+const REMEDIES = "give it `retries`, throw a `FatalError` for a clear no, or give a new call another name or `digest`";
 
-/** Whether a text says that a service has answered with a no. */
-export const isRefusal = (text: string): boolean => REFUSED.test(text) && !LOST.test(text);
+const shown = (name: string): string => `\`${name.slice(0, 60)}\``;
+const labelOf = ({ name }: Call, digest?: string): string => JSON.stringify([name, digest]);
 
-const numberOf = (value: unknown): number =>
-  typeof value === "number" || (typeof value === "string" && /^\s*\d+\s*$/.test(value)) ? Number(value) : NaN;
+const again = (name: string, how: string, remedies: string): string =>
+  `${shown(name)} is called again after it ${how}, and may have had its effect (rule 7); ${remedies}`;
 
-/** Whether a result is a number that is no status. Then the other results of its step are no statuses either. */
-export const isAmount = (result: unknown): boolean =>
-  !Number.isNaN(numberOf(result)) && !KNOWN_STATUSES.includes(numberOf(result));
+export const lostAnswer = ({ name }: { name: string }): string =>
+  `${shown(name)} may have lost only its answer; check whether it had its effect`;
 
-/** Whether a result reports a failure that is no refusal, such as `false` or `{ status: 504 }`. */
-export function showsDoubt(result: unknown): boolean {
-  if (Array.isArray(result))
-    return (
-      result.length === 2 &&
-      typeof result[1] !== "number" &&
-      (showsDoubt(result[0]) || (typeof result[1] === "string" && showsDoubt(result[1])))
-    );
-  if (typeof result !== "object" || !result)
-    return (
-      result === false ||
-      LOST_STATUSES.includes(numberOf(result)) ||
-      (typeof result === "string" && FAILED.test(result))
-    );
-  return failureIn(result) === "in doubt";
+/** Whether a step would be in doubt after this error. */
+export const isInDoubt = ({ scope, call }: Step, error: unknown): boolean =>
+  !(error instanceof FatalError) && (scope.isKeyed || isMarked(call.lastTry));
+
+/** Whether a model must not read the error of the running tool, because it may call that again under a new key. */
+export function endsAttempt({ checks, current }: Run, error: unknown): boolean {
+  const causes = checks.causes(error);
+  if (!causes.length) return current !== undefined && isInDoubt(current, error);
+  return causes.some((record) => isMarked(record) && !record.last && record.order! > checks.actedOn);
 }
 
-/** What the fields of an object report. */
-function failureIn(result: object): "in doubt" | "refused" | undefined {
-  const fields = result as Record<string, unknown>;
-  const found = STATUSES.map((name) => numberOf(fields[name])).find((one) => one >= 400 && one < 600);
-  if (found) return LOST_STATUSES.includes(found) ? "in doubt" : "refused";
-  const { ok, success, paid, error, status } = fields;
-  if (!(error || [ok, success, paid].includes(false) || showsDoubt(status) || status === "declined")) return undefined;
-  const reasons = Object.keys(fields).filter((name) => REASONS.test(name));
-  return isRefusal(stringify(reasons.map((name) => fields[name]))) ? "refused" : "in doubt";
+/** Takes the error that a step of the handler has thrown, with its record if it has one. */
+export function noteDoubt(run: Run, call: Call, digest: string | undefined, error: unknown, record?: Shown): void {
+  const hasLost = !record && error instanceof WithdrawnError;
+  if (hasLost && call.inner?.isKeyed && !run.replay.isOver) run.checks.note(lostAnswer(call));
+  if (hasLost || (isMarked(record) && !(error instanceof FatalError)))
+    (call.scope.doubts ??= new Map()).set(labelOf(call, digest), { name: call.name, hasFailed: !hasLost, error });
 }
 
-/** Whether a result reports a refusal, such as `{ status: 402 }`. */
-export const showsRefusal = (result: unknown): boolean =>
-  typeof result === "object" && result ? failureIn(result) === "refused" : numberOf(result) === 402;
-
-/** Whether a restart with this body begins a new round, unlike one that only counts its tries. */
-export const isNewRound = (before: unknown, body: unknown): boolean =>
-  stringify(body) !== stringify(before) && !/attempt|retry|retries|"tries|"try/i.test(stringify(body));
-
-/** The same for what a tool tells its model, which may be any text. */
-export const complains = (response: unknown): boolean =>
-  showsDoubt(response) || (typeof response === "string" && COMPLAINT.test(response) && !isRefusal(response));
-
-const words = (name: string): string[] =>
-  name
-    .replace(/(?<=[a-z])(?=[A-Z])/g, " ")
-    .toLowerCase()
-    .match(/[a-z]+/g) ?? [];
-
-/** Whether the name of a step says that it undoes something. */
-export const isUndo = (name: string): boolean =>
-  words(name).some((word) => [OF_MONEY, OF_ALL, OF_ONE].some((start) => start.test(word)));
-
-/** Whether a step with this name undoes the one that has missed its answer, or looks its outcome up. One with other numbers in its name is for another item. */
-export function settles(name: string, missed: string): boolean {
-  const [mine, theirs] = [name.match(/\d+/g), missed.match(/\d+/g)];
-  if (mine && theirs && !mine.some((number) => theirs.includes(number))) return false;
-  const [own, others] = [words(name), words(missed)];
-  const has = (all: string[], kind: RegExp): boolean => all.some((word) => kind.test(word));
-  const shares =
-    (has(own, PAYING) && has(others, PAYING)) || own.some((word) => word.length > 2 && others.includes(word));
-  const isGeneral = has(own, OF_MONEY) || (own.length === 1 && has(own, OF_ALL));
-  if (isUndo(name) && !isUndo(missed) && (isGeneral || shares)) return true;
-  const isAboutIt = (word: string): boolean =>
-    word.length < 3 || others.includes(word) || [LOOKING, OUTCOMES, PAYING].some((kind) => kind.test(word));
-  return shares && own.every(isAboutIt) && has(own, LOOKING) && !has(others, LOOKING);
+/** Ends the attempt if a new step repeats one that is in doubt. */
+export function checkDoubt(run: Run, call: Call, digest?: string): void {
+  const doubt = call.scope.doubts?.get(labelOf(call, digest));
+  if (!doubt || run.replay.records.byId.has(call.id)) return;
+  if (doubt.hasFailed)
+    return run.abort(new SynodError(again(call.name, "has failed", REMEDIES), { cause: doubt.error }));
+  // The loser of a race has no record that tells whether it has read its key. So its second call shows that.
+  const text = again(call.name, "has lost a race", "give it `timeoutMs` and `retries`, or another name");
+  call.atKey = () => stop(run, text);
 }
 
-export const maySettle = (name: string): boolean => isUndo(name) || words(name).some((word) => LOOKING.test(word));
+function stop(run: Run, text: string): never {
+  run.checks.stop(text);
+  throw new FatalError(text);
+}
+
+/** Stops a tool that its model calls again after a failure that may have had its effect. */
+export const stopTool = (run: Run, name: string): never =>
+  stop(run, again(name, "has failed", "retry it only with `retries`, or give a new call other arguments"));
+
+/** A step of a scope whose failure may have had its effect. */
+export const leftInDoubt = (scope: Scope): Doubt | undefined =>
+  [...(scope.doubts?.values() ?? [])].find(({ hasFailed }) => hasFailed);
+
+/** The error that ends the attempt if a restart with this body would repeat a step that is in doubt. */
+export function doubtOfRestart({ replay, task }: Run, body: unknown = task.body): Error | undefined {
+  const doubt = leftInDoubt(replay.root);
+  if (!doubt || stringify(body) !== stringify(task.body)) return undefined;
+  const remedies = "give it `retries`, or give a new round another body";
+  const text = again(doubt.name, "has failed, by a restart with the same body", remedies);
+  return new SynodError(text, { cause: doubt.error });
+}
+
+/** Ends the attempt if a child takes the place of one that has died in doubt, or that an operator has retried. */
+export async function checkSpawn(run: Run, call: Call, death: FailedError, child: number): Promise<void> {
+  const { queue } = run.task.holder;
+  try {
+    let isOpen = (await queue.show(child)).state !== "dead";
+    for await (const one of queue.steps(child, { all: true, limit: 1_000 }))
+      isOpen ||= one.state === "failed" && isMarked(one);
+    if (!isOpen) return;
+  } catch (error) {
+    // The child may be deleted, or its queue may not be for this token.
+    if (error instanceof Refusal) return;
+    throw error;
+  }
+  const remedies = "let this task fail, because its retry continues the child; or give a new child another name";
+  run.abort(new SynodError(again(call.name, "has died", remedies), { cause: death }));
+}

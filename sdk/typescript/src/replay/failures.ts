@@ -1,7 +1,7 @@
 // Describes the error of a step as JSON, and makes a copy from that.
 //
 // JavaScript cannot find a class by its name. A copy has the nearest class that is built in, in the worker's `errors`,
-// or, without `strict`, was thrown in this process before. No constructor runs.
+// or was thrown in this process before. No constructor runs.
 
 import * as own from "../errors.js";
 import { PayloadError } from "../values/schema.js";
@@ -27,13 +27,8 @@ export interface Described {
   members?: Described[];
   /** What was thrown, if that is no `Error`. */
   thrown?: unknown;
-  partial?: boolean;
-  /** Whether the step has read its key, and may have lost only its answer. */
+  /** Whether the step has read its key, and its error is no `FatalError`. */
   inDoubt?: true | undefined;
-  /** The same for any other failure of such a step that is no refusal. */
-  unclear?: true | undefined;
-  /** Whether a compensation inside of the step has ended well. */
-  undone?: true | undefined;
   /** Whether a call inside of the step has followed the cancel, and has failed. */
   undoes?: true | undefined;
 }
@@ -75,9 +70,7 @@ function numbersOf(value: unknown): object | undefined {
 
 export function described(error: unknown, depth = DEPTH_MAX): Described {
   if (!(error instanceof Error))
-    return isKept(error)
-      ? { thrown: error ?? null }
-      : { message: "a value that is no error was thrown", partial: true };
+    return isKept(error) ? { thrown: error ?? null } : { message: "a value that is no error was thrown" };
   const classes: string[] = [];
   for (
     let kind = Object.getPrototypeOf(error) as object;
@@ -107,27 +100,25 @@ export function described(error: unknown, depth = DEPTH_MAX): Described {
       depth && error instanceof AggregateError
         ? error.errors.slice(0, 20).map((member) => described(member, 0))
         : undefined,
-    partial: !fields.every(([, value]) => isKept(value)),
   };
 }
 
-/** Returns a copy, and whether it has the class of the original. */
-export function copied(failure: Described, registered: readonly ErrorClass[], usesSeen: boolean): [unknown, boolean] {
+/** Returns a copy, and whether every process would give it the class of the original. */
+export function copied(failure: Described, registered: readonly ErrorClass[]): [unknown, boolean] {
   if ("thrown" in failure) return [failure.thrown, true];
-  const named = (name: string): unknown =>
-    [...registered, ...KNOWN].find((kind) => kind.name === name)?.prototype ?? (usesSeen ? seen.get(name) : undefined);
-  const kinds = (failure.classes ?? []).map(named);
+  const known = (name?: string): unknown => [...registered, ...KNOWN].find((kind) => kind.name === name)?.prototype;
+  const kinds = (failure.classes ?? []).map((name) => known(name) ?? seen.get(name));
   if (kinds[0] === DOMException.prototype) return [new DOMException(failure.message, failure.name), true];
   const error = Object.setPrototypeOf(new Error(failure.message), kinds.find(Boolean) ?? Error.prototype) as Error;
   const set = (name: PropertyKey, value: unknown, enumerable = false): unknown =>
     value === undefined ||
     Object.defineProperty(error, name, { value, enumerable, writable: true, configurable: true });
-  const inner = (other: Described): unknown => copied(other, registered, usesSeen)[0];
+  const inner = (other: Described): unknown => copied(other, registered)[0];
   set("name", failure.name);
   set("stack", `${failure.name}: ${failure.message}`);
   set("cause", failure.cause && inner(failure.cause));
   set("errors", failure.members?.map(inner));
   for (const [name, value] of Object.entries(failure.fields ?? {})) set(name, value, true);
   for (const [name, value] of Object.entries(failure.symbols ?? {})) set(Symbol.for(name), value);
-  return [error, kinds[0] !== undefined];
+  return [error, known(failure.classes?.[0]) !== undefined];
 }

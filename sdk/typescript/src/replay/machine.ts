@@ -6,13 +6,11 @@
 // A first run and a replay differ only in what `Records` has at the start.
 
 import type { SuspendWait } from "../verbs/queue.js";
-import { type Call, type Kind, Scope, fieldsOf, idOf, isBookkeeping, isByInput, seriesOf } from "./call.js";
-import { type Outcome, Records, type Shown } from "./records.js";
+import { type Call, type Kind, Scope, fieldsOf, idOf, isBookkeeping, isByInput } from "./call.js";
+import { type Outcome, Records, type Shown, isForced, isMarked } from "./records.js";
 
 /** The most children in one `suspend`. The others are sent when these have ended. */
 const CHILDREN_MAX = 10_000;
-/** How many steps after a failure a cancel does not stop: they may compensate for it. */
-export const SHIELDED_MAX = 10;
 /** The sleep between two tries of a step. */
 export const PAUSE = "(retry)";
 
@@ -80,11 +78,7 @@ export class Replay {
       scope.counts.set(`${kind} ${name}`, (occurrence = (scope.counts.get(`${kind} ${name}`) ?? 0) + 1));
     const id = idOf({ inside, kind, name, occurrence });
     const call: Call = { inside, kind, name, occurrence, id, scope, seen: scope.seen, stage: "open" };
-    const less = (left: number): number =>
-      left && (kind === "step" || kind === "child" || kind === "hold") ? left - 1 : 0;
-    scope.shield = less(scope.shield);
-    if (name !== PAUSE && !scope.mustEnd) scope.inherited = less(scope.inherited);
-    call.isShielded = scope.shield > 0 || scope.inherited > 0;
+    call.isShielded = scope.isShielded;
     this.records.claim(id);
     this.places.set(call, this.calls++);
     return call;
@@ -134,14 +128,9 @@ export class Replay {
   deliver(call: Call): void {
     const { order, record } = this.ready.get(call)!;
     call.scope.seen = Math.max(call.scope.seen, order);
-    call.scope.shifts?.noteOutcome(call, order, record);
-    call.scope.hasKeyedStep ||= Boolean(record.keyed);
-    if (call.scope.hasKeyedStep || record.state !== "done")
-      call.scope.firstSeries ??= new Set(
-        [...call.scope.counts.keys()].map((id) => seriesOf({ name: id.replace(/^\S+ /, "") })),
-      );
+    call.scope.isKeyed ||= Boolean(record.keyed) || (record.state === "failed" && isMarked(record));
     call.scope.followsStep = record.kind === "step";
-    if (record.state !== "done" && call.kind !== "child") call.scope.shield ||= SHIELDED_MAX + 1;
+    if (this.records.isForced) (call.scope.got ??= new Set()).add(call.kind === "gather" ? idOf(record) : call.id);
     call.stage = "delivered";
     this.ready.delete(call);
     call.scope.calls.delete(call);
@@ -155,7 +144,6 @@ export class Replay {
 
   /** Takes the record of a step or a spawn that this run has carried out. */
   recorded(call: Call, record: Shown): void {
-    record.place = this.records.byId.get(call.id)?.place ?? call.seen;
     this.records.add(record);
     this.running.delete(call);
     if (call.stage === "running") this.review(call);
@@ -178,7 +166,7 @@ export class Replay {
 
   /** The oldest record of a scope that this run still has to ask for. */
   expected(path: string | undefined): Shown | undefined {
-    return this.records.unclaimed(path, isActedOn, this.isAdapted);
+    return this.records.unclaimed(path, (record) => isActedOn(record) && !isForced(record), this.isAdapted);
   }
 
   /** A record that earlier runs had made before this call, and that this run has not asked for. */

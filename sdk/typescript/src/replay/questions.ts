@@ -15,7 +15,7 @@ import type { Shown } from "./records.js";
 import { advice } from "./results.js";
 import type { Run } from "./run.js";
 
-/** These bits of a question's `input` count the unused answers before it. The others are a checksum of its details. */
+/** The other bits of a question's `input` are a checksum of its details. Release 0.4 has stored a count in these. */
 const COUNT = 0xff;
 const detailsOf = (input = 0): number => input - (input & COUNT);
 
@@ -95,13 +95,6 @@ export class Questions {
   }
 }
 
-/** Notes in a question how many answers in a row were not used before it, and returns that. */
-export function countUnused(call: Call, { input = 0 }: Shown): number {
-  const count = Math.min((input & COUNT) + 1, COUNT);
-  call.input = detailsOf(call.input) + count;
-  return count;
-}
-
 function sumOf(details: unknown): number | undefined {
   const sorted = (_: string, value: unknown): unknown =>
     isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
@@ -130,9 +123,9 @@ export function checkSubject(run: Run, call: Call): void {
   const again = `make what it is about in a \`task.step\` before it, and ${advice(run.task.id, asked)}`;
   const other = `a model was called again before \`${name}\`, so that answer is about another reply; ${again}`;
   if (paths.some(isReplaced)) run.abort(new FatalError(other));
-  else if (paths.some((path) => unrecorded.has(path))) run.checks.warn(other);
+  else if (paths.some((path) => unrecorded.has(path))) run.checks.stop(other);
   else if (![0, call.input].includes(detailsOf(asked.input)))
-    run.checks.warn(`the details of \`${name}\` differ from those that were shown; ${again}`);
+    run.checks.stop(`the details of \`${name}\` differ from those that were shown; ${again}`);
 }
 
 function fits(entry: Entry, options: string[] = []): boolean {

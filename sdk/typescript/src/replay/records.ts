@@ -2,7 +2,7 @@
 
 import type { Payload } from "../handle.js";
 import type { StepsStep, SuspendWait } from "../verbs/queue.js";
-import { type Call, type Identity, NAME_MAX, idOf, isBookkeeping, pathOf, shortened } from "./call.js";
+import { type Call, type Identity, idOf, isBookkeeping, pathOf } from "./call.js";
 
 export const VERSION = "(version) ";
 /** Marks the key of a conversation, which the record of its turn releases. */
@@ -27,14 +27,12 @@ export interface Outcome {
   record: Shown;
 }
 
-/** The record which says that failures of this class are not replayed. */
-export function repetitionOf({ result }: Shown): Identity {
-  return {
-    kind: "step",
-    name: shortened(`(repeat) ${(result as { name?: string } | undefined)?.name}`, NAME_MAX),
-    occurrence: 1,
-  };
-}
+/** Whether a failure is in doubt. */
+export const isMarked = (record?: { result?: unknown }): boolean =>
+  Boolean((record?.result as { inDoubt?: boolean } | undefined)?.inDoubt);
+
+/** Whether a forced retry has accepted a record, so that a replay may leave it unused. */
+export const isForced = ({ exempt }: Shown): boolean => exempt === "forced";
 
 /** Whether no framework can have made a record. */
 function isOwn({ kind, state, digest, inside }: Shown): boolean {
@@ -64,10 +62,11 @@ export class Records {
   /** By id: for the steps that have failed before a retry gave the others new idempotency keys. */
   readonly restarts = new Map<string, number>();
   cancel?: Shown;
-  /** Whether the node has reopened a failure that calls had followed. */
-  isOutOfTurn = false;
-  /** Whether an operator has accepted the results that a repeat has outdated. */
-  isKept = false;
+  /** Whether an operator has overruled a stop, so that a replay may leave records unused. */
+  isForced = false;
+  /** In a forced run, for each call the one whose outcome its scope had got last when it was first made. */
+  private readonly before = new Map<string, Shown>();
+  private forcedUntil = 0;
   highest = 0;
   /** The newest outcome of earlier runs. */
   resumedAt = 0;
@@ -97,6 +96,39 @@ export class Records {
     }
     this.resumedAt = this.highest;
     if (isRetry) this.brokenAt = this.highest;
+    this.force(records.filter(isForced));
+  }
+
+  /** Lets the replay of these records leave some of them unused. */
+  private force(records: Shown[]): void {
+    this.isForced = records.length > 0;
+    const numbered = new Map(records.flatMap((one) => [[one.number, one] as const, [one.order, one] as const]));
+    for (const record of records) {
+      // A wait or a child may have ended since the retry.
+      this.forcedUntil = Math.max(this.forcedUntil, (record.kind === "step" && record.order) || record.number!);
+      const before = numbered.get(record.place ?? record.number! - 1);
+      if (before && before !== record && before.inside === record.inside && before.kind !== "cancel")
+        this.before.set(idOf(record), before);
+    }
+  }
+
+  /** Whether a call takes a forced record unchecked. Behind a new outcome, it may be that of another call. */
+  accepts(call: Call, record: Shown): boolean {
+    return isForced(record) && call.seen <= this.forcedUntil;
+  }
+
+  /** Whether the result of an undo is older than a step that a forced retry has run since. */
+  isOutdated({ id, seen }: Call): boolean {
+    const record = this.byId.get(id);
+    return record?.state === "done" && isForced(record) && record.order! < seen;
+  }
+
+  /** In a forced run, the call that had preceded the record of this one, if that may belong to another. */
+  missedBefore(call: Call, digest?: string): Shown | undefined {
+    const [before, record] = [this.before.get(call.id), this.byId.get(call.id)];
+    const hasOwnInput = digest ? record?.digest === digest : call.input !== undefined && record?.input === call.input;
+    const isOwn = hasOwnInput || (record && this.accepts(call, record));
+    return !before || isOwn || call.scope.got?.has(idOf(before)) ? undefined : before;
   }
 
   add(record: Shown): void {
@@ -143,18 +175,19 @@ export class Records {
   /** The outcome of a call, which may be the cancel of the task. */
   outcome(call: Call): Outcome | undefined {
     const own = call.kind === "gather" ? this.gathered(call.terms!) : this.own(call);
-    const order = call.isShielded ? 0 : (this.cancel?.order ?? 0);
+    if (!this.cancel || call.isShielded) return own;
     // A step that has begun gets the cancel through the calls inside of it.
-    if (call.seen >= order || (!call.terms && (own || call.stage === "running" || this.isEntered(call)))) return own;
-    return own && own.order < order ? own : { order, record: this.cancel! };
+    if (!call.terms && (own || call.stage === "running" || this.isEntered(call))) return own;
+    // What is recorded goes on, and a gather has no effect of its own.
+    const order = this.cancel.order!;
+    if (call.seen >= order && (this.byId.has(call.id) || call.kind === "gather")) return own;
+    return own && own.order < order ? own : { order, record: this.cancel };
   }
 
   private own(call: Call): Outcome | undefined {
     const record = this.byId.get(call.id);
     if (record?.child !== undefined) return { order: record.number!, record };
-    if (record?.order === undefined || record.reopened) return undefined;
-    const repeats = record.state === "failed" && call.stage === "open" && this.byId.has(idOf(repetitionOf(record)));
-    return repeats ? undefined : { order: record.order, record };
+    return record?.order === undefined || record.reopened ? undefined : { order: record.order, record };
   }
 
   /** The children whose ends have no number yet. */

@@ -4,7 +4,7 @@ import type { Synod } from "../client/client.js";
 import { FatalError, Refusal } from "../errors.js";
 import { decoded, parse, stringify } from "../values/json.js";
 import { pack, unpack } from "../values/tagged.js";
-import type { Identity } from "./call.js";
+import { type Identity, pathOf } from "./call.js";
 import type { Shown } from "./records.js";
 
 /** The largest result, in bytes. Each later run of the task reads it. */
@@ -26,10 +26,10 @@ export function valueOf({ result, form }: Stored, copies: boolean): unknown {
 }
 
 /** Says how to run a step again. */
-export function advice(task: number, { name, occurrence, inside }: Identity): string {
-  const word = (text: string): string => (/^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-  const which = (occurrence > 1 ? ` --occurrence ${occurrence}` : "") + (inside ? ` --inside ${word(inside)}` : "");
-  return `run it again with \`synod queue retry ${task} --from ${word(name)}${which}\`, which also repeats the effects of all later steps`;
+export function advice(task: number, step: Identity): string {
+  const name = !step.inside && step.occurrence === 1 && !step.name.includes("#") ? step.name : pathOf(step);
+  const word = /^[\w./:-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+  return `run it again with \`synod queue retry ${task} --from ${word}\`, which also repeats the effects of all later steps`;
 }
 
 /** About the size of a result, in bytes. */

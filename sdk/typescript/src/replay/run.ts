@@ -43,11 +43,11 @@ const LATE_CALLS_MAX = 10_000;
 
 /** The options of a worker that concern durable runs. */
 export interface Durable {
-  /** Fails a task where a replay could go wrong, instead of warning. New programs should set it. */
+  /** @deprecated Has no effect; the checks of a replay are always on. */
   strict?: boolean | undefined;
   /** The classes of errors that the handler tells apart with `instanceof` when it catches the failure of a step. */
   errors?: readonly ErrorClass[] | undefined;
-  /** After a cancel, calls throw `TaskCancelled`, and the handler has this long to compensate. */
+  /** After a cancel, calls throw `TaskCancelled`, and shielded steps have this long to undo. */
   cancelGraceMs?: number | undefined;
   /** Restarts a task whose handler returns while a signal that it has waited for is unread. */
   restartUnread?: boolean | undefined;
@@ -96,12 +96,14 @@ export class Run {
   /** When the last call began or ended. */
   moved = 0;
   private nextRequest = 0;
+  /** The grace period that the node has. */
+  private graceMs?: number | undefined;
 
   constructor(
     readonly task: Task<unknown>,
     readonly agent: Synod,
     readonly claimed: ClaimTask,
-    readonly terms: Durable,
+    public terms: Durable,
   ) {
     if (claimed.attempt > 1) this.replay.records.brokenAt = 0;
     if (claimed.cancelling) this.replay.enter("cancelling");
@@ -119,9 +121,14 @@ export class Run {
     const [records, about] = this.claimed.steps ? await this.read() : [[]];
     this.replay.records.begin(records, this.claimed.attempt > 1);
     task.questions.addSteps(records);
-    this.checks.begin(about?.warnings ?? [], records);
-    if (cancelGraceMs && cancelGraceMs !== about?.cancelGraceMs)
-      await task.holder.queue.annotate(task.id, task.fence, { cancelGraceMs, renews: true });
+    this.graceMs = about?.cancelGraceMs;
+    if (cancelGraceMs) await this.askForGrace(cancelGraceMs);
+  }
+
+  /** Lets a cancel reach the handler. */
+  async askForGrace(cancelGraceMs: number): Promise<void> {
+    const { holder, id, fence } = this.task;
+    if (cancelGraceMs !== this.graceMs) await holder.queue.annotate(id, fence, { cancelGraceMs, renews: true });
   }
 
   /** Returns records, and the last page. */
@@ -221,7 +228,7 @@ export class Run {
 
   /** Whether to wait for a branch that awaits something other than a call. */
   private isBehind(calls: Iterable<Call>): boolean {
-    for (const call of this.checks.areOn ? calls : []) {
+    for (const call of this.claimed.steps ? calls : []) {
       const skipped = this.replay.skipped(call);
       const lateMs = this.replay.isAdapted ? AGENT_LATE_MS : LATE_MS;
       if (skipped && (this.replay.unordered.size || this.isBefore(this.moved + lateMs))) return true;
@@ -404,6 +411,7 @@ export class Run {
   async returned(): Promise<void> {
     const { replay } = this;
     if (this.owed.length) await atMost(LATE_MS, Promise.all(this.owed));
+    if (!replay.isOver) this.checks.stopUnshielded();
     if (!replay.isOver) this.checks.leaves();
     const isAsked = (call: Call): boolean => call.kind === "answer" && !call.inside && call.seen === replay.root.seen;
     const isLeft = (): boolean => [...replay.fresh].some((call) => !call.inside) || [...replay.waits].some(isAsked);

@@ -8,7 +8,6 @@ import type { Schema } from "../values/schema.js";
 import { type Amounts, addUsage, nothing } from "../values/usage.js";
 import type { FinishUsage } from "../verbs/queue.js";
 import { Branch, type Call, Scope, pathOf } from "./call.js";
-import { SHIELDED_MAX } from "./machine.js";
 import { isFinal } from "./halt.js";
 import type { Run } from "./run.js";
 
@@ -101,19 +100,29 @@ export class Step {
     private readonly space: string,
   ) {
     [this.name, this.occurrence] = [call.name, call.occurrence];
-    this.scope = new Scope(pathOf(call), call.seen, call.mustEnd ? Infinity : call.isShielded ? SHIELDED_MAX + 1 : 0);
+    this.scope = new Scope(pathOf(call), call.seen, call.isShielded);
   }
 
   /** An idempotency key for other services. It is the same in every try, and changes with a restart or a retry from a step. */
   get key(): string {
+    this.noteKey();
+    return this.unreadKey;
+  }
+
+  private noteKey(): void {
+    this.call.atKey?.();
+    this.scope.isKeyed = true;
+    this.outer?.noteKey();
+  }
+
+  /** @internal The same for checks, which do not put the step in doubt. */
+  get unreadKey(): string {
     const {
       space,
       name,
       occurrence,
       call: { inside },
     } = this;
-    this.call.atKey?.();
-    this.call.hasReadKey = true;
     const { task, restarts: newest = 0, oldKeys, keyBase = task } = this.run.claimed;
     const restarts = this.run.replay.records.restarts.get(this.call.id) ?? newest;
     const common = `${space} ${keyBase} ${restarts} ${inside ? `/${this.scope.path}` : `${occurrence} ${name}`}`;

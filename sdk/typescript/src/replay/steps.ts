@@ -8,15 +8,14 @@ import { chain, verdict } from "../values/providers.js";
 import { checkShapes, fitted } from "../values/schema.js";
 import type { StepOptions as Fields } from "../verbs/queue.js";
 import { Branch, type Call, NAME_MAX, Scope, fieldsOf, idOf, isBookkeeping, isByInput, shortened } from "./call.js";
+import { checkDoubt, isInDoubt, noteDoubt } from "./doubts.js";
 import { type Described, copied, described } from "./failures.js";
 import { type Next, atWork } from "./keys.js";
-import { checkLoop, marksOf, noteFailedUndo, noteMiss, noteResult } from "./loops.js";
 import { PAUSE, Replay } from "./machine.js";
 import { checkSubject } from "./questions.js";
-import { OWN, type Shown } from "./records.js";
+import { OWN, type Shown, isForced } from "./records.js";
 import { advice, inBlob, sizeOf, stored, valueOf } from "./results.js";
 import { type Run, checkText, explained } from "./run.js";
-import { Shifts } from "./shifts.js";
 import { staleAfter } from "./stale.js";
 import { Step, type StepOptions, spaceOf } from "./step.js";
 import { barrier, limited } from "./timeouts.js";
@@ -42,30 +41,44 @@ const noted = new Set<string>();
 
 export const cancelled = ({ task }: Run): Error => new TaskCancelled(`task ${task.id} was cancelled`);
 
+const isOfProgram = (call: Call): boolean => !isBookkeeping(call) || ["(now)", "(random)"].includes(call.name);
+
 /** Like `run.outcome`, but it throws the cancel of the task. */
-export async function outcome(run: Run, call: Call, work?: () => Promise<void>): Promise<Shown> {
+export async function outcome(run: Run, call: Call, work?: () => Promise<void>, digest?: string): Promise<Shown> {
   if (call.kind === "answer") checkSubject(run, call);
   if (call.kind === "child") call.scope.unhandled.clear();
   run.task.opened?.noteCall(run, call);
   const refusal = call.inside && call.kind !== "step" && !run.current?.call.isOfTool && barrier(run.current);
   if (refusal && !run.current?.branch.isDropped) await refusal;
-  const shift = (call.scope.shifts ??= new Shifts()).check(run.replay.records, call, run.replay.isAdapted);
-  if (shift) return run.fail(new FatalError(shift));
-  const atKey = call.scope.shifts.atKey.get(call.id);
-  if (atKey)
-    call.atKey = () => {
-      run.abort(new FatalError(atKey));
-      throw run.cause!;
-    };
+  const known = run.replay.records.isForced ? run.replay.records.byId.get(call.id) : undefined;
+  if (known && isForced(known) && departs(run, call, known, digest)) return run.stall();
+  const before =
+    run.replay.records.isForced &&
+    isOfProgram(call) &&
+    !run.replay.adapted.has(call) &&
+    run.replay.records.missedBefore(call, digest);
+  if (before)
+    return run.fail(
+      new FatalError(
+        `\`${call.name.slice(0, 60)}\` would take a record that was made after \`${before.name.slice(0, 60)}\`, which this replay has not come to (rule 6); if it is the right one, use \`synod queue retry ${run.task.id} --force\` again; otherwise do the rest in a new task, and use \`task.each\` for a batch`,
+      ),
+    );
+  const { sagas = [] } = callAround();
+  for (const saga of sagas) saga.admit(call);
   run.keys.beforeSuspension ??= () => run.keys.endTry() || freeKeys(run);
   freeKeys(run, call);
   let record: Shown;
   try {
-    record = await run.outcome(call, work);
+    const ends = run.outcome(call, work);
+    for (const saga of sagas) saga.note(call, ends);
+    record = await ends;
   } finally {
     if (call.kind === "step") run.keys.passOut(call);
   }
-  if (record.kind === "cancel") throw cancelled(run);
+  if (record.kind === "cancel") {
+    if (call.seen >= record.order! && isOfProgram(call)) run.checks.noteUnshielded(call);
+    throw cancelled(run);
+  }
   if (call.kind === "child") run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   return record;
 }
@@ -117,25 +130,25 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
   replay.isAdapted ||= Boolean(terms.isAdapted);
   call.isFree = terms.isFree ?? terms.release !== undefined;
   call.isShielded ||= terms.shielded ?? terms.release !== undefined;
-  call.mustEnd = terms.shielded || run.current?.call.mustEnd;
   call.hasRetries = terms.retries !== undefined || run.current?.call.hasRetries;
+  call.hasTimeout = terms.timeoutMs !== undefined || run.current?.call.hasTimeout;
   call.isOfTool = !terms.isAdapted && run.current?.call.isOfTool;
   const tries = new Tries(run, call, body, terms);
   const isOwn = !terms.isAdapted && !isBookkeeping(call);
   if (isOwn) call.scope.unhandled.clear();
-  call.atKey = run.current?.call.atKey;
-  if (isOwn) checkLoop(run, call, body, terms);
+  if (isOwn) checkDoubt(run, call, digest);
   call.isMarked = isOwn && Replay.marksSteps && !replay.adapted.size;
   let record: Shown;
   try {
     if (terms.isAdapted) replay.adapted.add(call);
-    record = await outcome(run, call, () => tries.carryOut());
+    record = await outcome(run, call, () => tries.carryOut(), digest);
   } catch (error) {
-    if (isOwn) noteMiss(run, call, body, terms, error);
+    if (isOwn) noteDoubt(run, call, digest, error);
     throw error;
   } finally {
     replay.adapted.delete(call);
   }
+  if (call.inner?.isUnrecorded) throw tries.thrown![0];
   if (terms.isAdapted || record.discard) call.scope.unhandled.add(record.order!);
   if (isOwn && !isByInput(call)) run.checks.actedOn = Math.max(run.checks.actedOn, call.seen);
   if (tries.badReply) run.checks.badReplies.set(record, tries.badReply);
@@ -145,32 +158,37 @@ export async function step(run: Run, call: Call, body: (step: Step) => unknown, 
     // The node does not list this field.
     record.last = terms.retries !== undefined;
     call.scope.hasFailedUndo ||= call.seen >= (replay.records.cancel?.order ?? Infinity) || undoes(record);
-    if (isOwn) noteMiss(run, call, body, terms, error, record);
+    if (isOwn) noteDoubt(run, call, digest, error, record);
     throw error;
   }
-  if (digest !== undefined && ![undefined, OWN, digest].includes(record.digest))
-    return run.fail(unusable(run, record, "was recorded with another digest of its input"));
-  if (isOwn) noteResult(call, terms, record.result);
+  if (departs(run, call, record, digest)) return run.stall();
   const result = resultOf(run, record, schema);
   if (!call.inside) record.result = undefined;
   return result;
+}
+
+/** Stops a step whose record has another digest. */
+function departs(run: Run, call: Call, record: Shown, digest?: string): boolean {
+  const known = record.digest === OWN ? undefined : record.digest;
+  // In a forced run, a call without a digest may meet the record of one with a digest.
+  const isExact = isForced(record) && isOfProgram(call) && !run.replay.isAdapted;
+  const differs = known !== digest && (isExact || (known !== undefined && digest !== undefined));
+  if (!differs || run.replay.records.accepts(call, record)) return false;
+  run.checks.depart(`the step \`${call.name}\` was recorded with another digest of its input`, record);
+  return true;
 }
 
 function failure(run: Run, call: Call, record: Shown, thrown: [unknown] | undefined, { isAdapted }: Terms): unknown {
   const about = (
     typeof record.result === "object" && record.result ? record.result : { message: `${record.result}` }
   ) as Described;
-  const alwaysCopies = run.terms.strict && !isAdapted;
-  const [error, hasClass] =
-    thrown && !alwaysCopies ? [thrown[0], true] : copied(about, run.terms.errors ?? [], !alwaysCopies);
-  if (thrown?.[0] instanceof Error && error instanceof Error && alwaysCopies) error.stack = thrown[0].stack;
+  const [error, hasClass] = thrown && isAdapted ? [thrown[0], true] : copied(about, run.terms.errors ?? []);
+  if (thrown?.[0] instanceof Error && error instanceof Error) error.stack = thrown[0].stack;
   if (thrown && isAdapted) run.replay.records.byId.delete(call.id);
-  if (!thrown && !alwaysCopies && (about.partial || !hasClass))
-    run.checks.copies.set(record, hasClass ? "property" : "class");
   if (!hasClass && !isAdapted)
     note(
       run,
-      `the error of the step \`${call.name}\` is replayed without its class; for \`instanceof\`, add ${about.classes?.[0]} to the worker's \`errors\``,
+      `the error of the step \`${call.name}\` may be replayed without its class; for \`instanceof\`, add ${about.classes?.[0]} to the worker's \`errors\``,
     );
   run.checks.thrown.set(error, record);
   return error;
@@ -269,16 +287,25 @@ class Tries {
       fields = step.isInterrupted ? undefined : this.stored(value);
       if (fields && terms.schema) await fitted(terms.schema, valueOf(fields, true), "result");
     } catch (error) {
+      if (step.scope.isUnrecorded) this.passOn(error);
       fields =
-        call.stage === "withdrawn" || run.task.lost || run.checks.hasTripped(error)
+        call.stage === "withdrawn" || run.task.lost || step.scope.isUnrecorded
           ? undefined
           : this.failed(step, wrapsCancel(step, error) ? cancelled(run) : error, tries);
     }
     if (run.isTroubled(step.scope.path!)) fields = undefined;
     step.hasEnded = !step.branch.isDropped;
     for (const inner of step.scope.calls) run.withdraw(inner);
-    const keyed = ((call.hasReadKey || step.scope.hasKeyedStep) && !fields?.failed) || undefined;
+    const keyed = (step.scope.isKeyed && !fields?.failed) || undefined;
     return fields && { ...fields, keyed, tookMs: Math.round(performance.now() - began) };
+  }
+
+  /** Gives an error to the scope around the step, without a record. */
+  private passOn(error: unknown): void {
+    const [{ replay }, { inside, kind, name, occurrence, id }] = [this.run, this.call];
+    this.thrown = [error];
+    replay.recorded(this.call, { inside, kind, name, occurrence, order: replay.records.highest });
+    replay.records.byId.delete(id);
   }
 
   /** Waits for the sleep that the node has begun, and then until a step may begin. */
@@ -308,13 +335,10 @@ class Tries {
     } = this;
     const isChecked = !schema && !isAdapted;
     try {
-      const [fields, lost] = stored(value, isChecked && Boolean(run.terms.strict));
+      const [fields, lost] = stored(value, isChecked);
       if (!lost || !isChecked) return fields;
       const text = `the step \`${name}\` cannot return its value as it is: ${lost}; return plain data, or give the step a \`schema\``;
-      if (run.terms.strict) return void run.abort(new FatalError(text));
-      if (value instanceof Response) run.checks.note(text);
-      else note(run, text);
-      return fields;
+      return void run.checks.stop(text);
     } catch (error) {
       return void run.abort(
         new FatalError(`cannot store the result of the step \`${name}\`; return JSON or bytes`, { cause: error }),
@@ -333,21 +357,22 @@ class Tries {
     this.badReply = run.checks.badReply(error, this.call.inner!.path);
     const kind = verdict(error);
     const isLast = tries >= (retries ?? 0) || kind instanceof FatalError;
-    const marks = marksOf(step, error);
+    const inDoubt = isInDoubt(step, error) || undefined;
     const fields = {
       result: {
         ...described(error),
         stale: staleAfter(step, error),
-        ...marks,
+        inDoubt,
         undoes: step.scope.hasFailedUndo || undefined,
       },
       failed: true,
-      inDoubt: marks.inDoubt,
+      inDoubt,
       causes: run.checks.causes(error).map(({ order }) => order!),
-      strict: run.terms.strict,
       discard: this.call.hasRetries ? this.discarded(error, isLast) : undefined,
     };
-    if (isLast) return { ...fields, last: retries !== undefined };
+    // The `FatalError` of a tool may only say that the try around it has ended.
+    const isFatal = error instanceof FatalError && !this.terms.isAdapted && !this.call.isOfTool;
+    if (isLast) return { ...fields, last: retries !== undefined || isFatal };
     return {
       ...fields,
       retryMs:
@@ -361,10 +386,7 @@ class Tries {
     const causes = run.checks.causes(error);
     const orders = [badReply, ...causes.map(({ order }) => order!)].filter((one) => call.inner!.unhandled.has(one));
     orders.push(...causes.flatMap(({ discard = [] }) => discard));
-    if (badReply && !orders.includes(badReply) && !isLast) {
-      run.checks.noteHandledReply();
-      if (!run.terms.strict) orders.push(badReply);
-    }
+    if (badReply && !orders.includes(badReply) && !isLast) run.checks.noteHandledReply();
     return orders.length ? orders.slice(0, DISCARDS_MAX) : undefined;
   }
 
@@ -383,7 +405,8 @@ class Tries {
     const { task, replay } = run;
     const { name, occurrence, inside } = call;
     const fields = { ...own, ...fieldsOf(call), usage: step.takeUsage(), settled: step.settled, digest, release };
-    const send = (more?: Fields) => task.holder.queue.step(task.id, task.fence, name, { ...fields, ...more });
+    const send = (more?: Fields) =>
+      task.holder.queue.step(task.id, task.fence, name, { ...fields, ...more, checked: true });
     const asBlob = async (error?: Error) => {
       if (
         error &&
@@ -392,8 +415,6 @@ class Tries {
         throw error;
       return send(await inBlob(task.holder, fields));
     };
-    // The record of the failure gets the same error.
-    if (own.last !== undefined) await noteFailedUndo(run, call).catch(() => undefined);
     const reply = await (sizeOf(fields) > BODY_MAX ? asBlob() : send().catch(asBlob)).catch((error: Error) => {
       // After an unknown outcome it may be counted.
       if (fields.usage && !(error instanceof UnknownError)) task.count(fields.usage);

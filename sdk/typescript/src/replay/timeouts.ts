@@ -19,10 +19,6 @@ const isAtWork = ({ isOfTool, inner }: Call): boolean =>
 
 const isInside = ({ outer }: Step, around: Step): boolean => outer === around || (!!outer && isInside(outer, around));
 
-/** Whether its failure may be followed by a compensation or another try. */
-export const isInSaga = ({ run: { terms }, call }: Step): boolean =>
-  Boolean(terms.strict || terms.cancelGraceMs || call.hasRetries);
-
 /** If this step or one around it is given up: a promise that rejects when that fails. */
 export const barrier = (step?: Step): Promise<never> | undefined => step && (step.givenUp ?? barrier(step.outer));
 
@@ -42,7 +38,7 @@ export async function limited(step: Step, body: (step: Step) => unknown, timeout
     step.giveUp = (error, when, since = step.clock) => {
       step.givenUp = failed;
       clearTimeout(timer);
-      const tool = isInSaga(step) && [...run.steps].find((one) => isAtWork(one.call) && isInside(one, step));
+      const tool = [...run.steps].find((one) => isAtWork(one.call) && isInside(one, step));
       if (tool && step.clock - since < LINGER_MS) return later(() => step.giveUp!(error, when, since));
       if (tool) run.checks.note(`\`${tool.name}\` was still running when ${when}; check whether it had its effect`);
       fail(error);

@@ -7,8 +7,8 @@ import { stringify } from "../values/json.js";
 import { type Schema, jsonSchema } from "../values/schema.js";
 import type { PushOptions, SuspendWait } from "../verbs/queue.js";
 import { type Call, QUESTION_MAX, checksum, fieldsOf, shortened } from "./call.js";
+import { checkSpawn } from "./doubts.js";
 import { type Block, atWork, renewal } from "./keys.js";
-import { checkChild, checkSpawn, noteItem } from "./loops.js";
 import type { Shown } from "./records.js";
 import type { Run } from "./run.js";
 import { outcome, release, resultOf } from "./steps.js";
@@ -51,6 +51,8 @@ export interface SpawnOptions extends Omit<
   | "inside"
   | "seen"
   | "input"
+  | "checked"
+  | "shielded"
 > {
   /** The name of the step. Default: the queue. */
   name?: string | undefined;
@@ -110,7 +112,7 @@ export function waitFor(
     call.occurrence > 1 &&
     [...call.scope.calls].some((other) => other.kind === kind && other.name === name && other.seen < call.seen)
   ) {
-    run.checks.warn(
+    run.checks.stop(
       `an earlier \`receive\` of \`${name}\` is still open, and takes the next signal; race it with \`task.first\``,
     );
   }
@@ -215,6 +217,8 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
         step: name,
         parent: task.id,
         fence: task.fence,
+        checked: true,
+        shielded: call.isShielded || undefined,
       });
       replay.recorded(call, { inside, kind, name, occurrence, child: pushed.task, number: pushed.order });
     } catch (error) {
@@ -227,21 +231,18 @@ export async function spawn(run: Run, call: Call, queue: string, body: Payload, 
   call.input = checksum(stringify([queue, body instanceof Uint8Array ? null : body]));
   const dead = run.checks.dead.get(`${call.input} ${name}`);
   run.checks.dead.delete(`${call.input} ${name}`);
-  checkChild(run, call);
-  let record: Shown;
-  try {
-    record = await outcome(
-      run,
-      call,
-      here(() => run.write(push)),
-    );
-  } catch (error) {
-    noteItem(call, error);
-    throw error;
+  const known = replay.records.byId.get(call.id);
+  const isExempt = known && (known.exempt === "input" || replay.records.accepts(call, known));
+  if (known && !isExempt && (known.input ?? call.input) !== call.input && !replay.isAdapted) {
+    run.checks.depart(`the child \`${name}\` was recorded with another input`, known);
+    return run.stall();
   }
+  const record = await outcome(
+    run,
+    call,
+    here(() => run.write(push)),
+  );
   if (refusal) throw refusal;
-  if ((record.input ?? call.input) !== call.input && !replay.isAdapted)
-    run.checks.depart(`the child \`${name}\` was recorded with another input`, record);
   run.checks.children.set(record.child!, [call, call.scope.seen]);
   return replay.isOver && !task.lost ? run.stall() : record.child!;
 }
@@ -251,15 +252,9 @@ export async function gather(run: Run, children: readonly Child[], all: boolean)
   if (!Array.isArray(children) || !children.every((child) => child instanceof Child))
     throw new FatalError("`task.gather` takes a list of children; await each `task.spawn` first");
   if (!children.length) return [];
-  const [ids, spawns] = [children.map(({ id }) => id), children.map(({ id }) => run.checks.children.get(id)?.[0])];
+  const ids = children.map(({ id }) => id);
   for (const id of ids) run.checks.children.delete(id);
-  let deciding: Shown;
-  try {
-    deciding = await wait(run, run.call("gather", "gather", "children"), { children: ids, all });
-  } catch (error) {
-    for (const spawned of spawns) if (spawned) noteItem(spawned, error);
-    throw error;
-  }
+  const deciding = await wait(run, run.call("gather", "gather", "children"), { children: ids, all });
   if (!all && deciding.state !== "done") throw failure(run, deciding);
   const results = children.map(({ id, schema }) => {
     const record = run.replay.records.children.get(id)!;

@@ -11,6 +11,7 @@ import type { ModelStep } from "../meter/exchange.js";
 import type { Reservation } from "../meter/purse.js";
 import type { Branch } from "../replay/call.js";
 import type { Block as UnderKey } from "../replay/keys.js";
+import type { Saga } from "../replay/sagas.js";
 import type { Step } from "../replay/step.js";
 import type { Held } from "../worker/held.js";
 import { atMost } from "./http.js";
@@ -39,6 +40,8 @@ interface Around {
   readonly isSending?: boolean;
   /** The blocks of `task.hold` in which it was started. */
   readonly keys?: readonly UnderKey[];
+  /** The sagas in which it was started. */
+  readonly sagas?: readonly Saga[];
 }
 
 interface Scope extends Around {

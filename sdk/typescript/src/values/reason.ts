@@ -69,3 +69,7 @@ export function cut(text: string, bytes: number): string {
 
 /** Tells the worker that the handler has called `task.reject`. Its message is for the caller. */
 export class Rejected extends FatalError {}
+
+/** The errors in an `AggregateError`; otherwise the error itself. */
+export const membersOf = (error: unknown): unknown[] =>
+  error instanceof AggregateError ? error.errors.flatMap(membersOf) : [error];

@@ -68,6 +68,8 @@ export interface PushAllTask {
   unattended?: boolean | undefined;
   /** Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased. */
   labels?: string[] | undefined;
+  /** A shielded step of its parent sends this, so a cancel by the parent's label leaves the task. */
+  shielded?: boolean | undefined;
 }
 
 /** The reply to `queue.push_all`. */
@@ -210,7 +212,7 @@ export interface CancelReply extends Reply {
   tasks: number[];
   /** Tasks that had ended already. */
   ended: number[];
-  /** Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and the retried children of a saga that has ended; at most 100. */
+  /** Tasks that continue: those that the cancelled tasks have pushed rather than spawned, and retried children of shielded steps; at most 100. */
   left: number[];
   /** Cancelled tasks that continue during their grace period, to compensate. */
   compensating: number[];
@@ -224,7 +226,7 @@ export interface RetryReply extends Reply {
   kept: number[];
   /** Tasks left unchanged because of `selected_by`. */
   skipped: number[];
-  /** Descendants that stay cancelled, because they had been retried without their parents; retry them again. */
+  /** Children that do not go on with their parents, at most 100; see their `why`. */
   left: number[];
 }
 
@@ -516,6 +518,8 @@ export interface ShowReply extends Reply {
   labels: string[];
   /** The question that `answer` belongs to. */
   asked?: string;
+  /** How far it has come with its cancel, if it has a grace period. */
+  cancel?: "requested" | "delivered" | "handled";
 }
 
 /** The reply to `queue.list`. */
@@ -576,6 +580,8 @@ export interface WhyReply extends Reply {
   because: string[];
   /** When the state changes without a command; 0 when it does not. */
   next: number;
+  /** If a plain retry would not get the task further: the sentences that say why, and what to do. */
+  remedy?: string;
 }
 
 /** The reply to `queue.await`. */
@@ -678,6 +684,8 @@ export interface StepsStep {
   place?: number;
   /** With `all`: it has used its idempotency key. */
   keyed: boolean;
+  /** With `all`: the checks that do not apply to it. */
+  exempt?: "input" | "forced";
 }
 
 /** With `transcript`: its entries, oldest first. */
@@ -978,6 +986,10 @@ export interface PushOptions {
   unattended?: boolean | undefined;
   /** Labels for finding the task, such as `order=17`. Its descendants inherit them, unless they give `order` another value. Labels cannot be erased. */
   labels?: string[] | undefined;
+  /** A shielded step of its parent sends this, so a cancel by the parent's label leaves the task. */
+  shielded?: boolean | undefined;
+  /** With `step`: you stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that. */
+  checked?: boolean | undefined;
 }
 
 /** The named arguments of `queue.claim`. */
@@ -1040,7 +1052,7 @@ export interface FailOptions {
   usage?: FinishUsage | undefined;
   /** The `order` of each recorded failure that caused this failure. */
   causes?: number[] | undefined;
-  /** Do not reopen a failure that the program has acted on. */
+  /** Retired: it has no effect. */
   strict?: boolean | undefined;
   /** A service that the task needs is down. Attempts do not count for up to `outage_max_ms`, unless the task allows only one attempt. */
   outage?: boolean | undefined;
@@ -1102,19 +1114,19 @@ export interface CancelOptions {
 
 /** The named arguments of `queue.retry`. */
 export interface RetryOptions {
-  /** Forget the step with this name and all later steps, and the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done. */
+  /** The name or path of a step, such as `agent#1/tool#2`. It and all later steps are forgotten, with the progress note. They run again with new idempotency keys, so their effects happen again. Works on a single task, even if it is done. */
   from?: string | undefined;
-  /** The step's position among the steps with this name, from 1. Default 1. */
+  /** Retired: give `from` a path. */
   occurrence?: number | undefined;
-  /** The path of the enclosing step, such as `agent#1/tool#2`. */
+  /** Retired: give `from` a path. */
   inside?: string | undefined;
-  /** Go on although the task, its parent or a descendant may have compensated. */
+  /** Overrule the stop that `why` shows: repeat the final failures that have ended the task, with their idempotency keys, and accept its records. */
   force?: boolean | undefined;
-  /** What to do with children that have made calls after their cancel. A retry that meets some is refused without it. `replace` also repeats a deleted child, or a done one that `again` names. */
+  /** Retired: retry the children by their numbers. */
   children?: "keep" | "replace" | undefined;
-  /** Names or paths of single steps to repeat, even if the task is done. A failure keeps its idempotency key, and needs `force`. A result that this makes outdated, such as a report, gets a new key. */
+  /** With `force`: the names or paths of the failed steps to repeat, even if the task is done. */
   again?: string[] | undefined;
-  /** Keep the results that have followed a repeated step or, with `force`, the cancel, except for those of `again`. */
+  /** Retired: `force` keeps all results. */
   keep?: boolean | undefined;
   /** The label or queue by which the tasks were selected. Tasks that another cancel has stopped are skipped; with an empty text, those that any cancel has stopped. */
   selectedBy?: string | undefined;
@@ -1180,9 +1192,9 @@ export interface StepOptions {
   causes?: number[] | undefined;
   /** With `failed`: reopen the step at once, and sleep for this many milliseconds. The sleep is a nested step named `(retry)`. */
   retryMs?: number | undefined;
-  /** With `failed`: its retries are used up, so only `retry` reopens it. */
+  /** With `failed`: the failure is fatal, or its retries are used up, so only `retry` reopens it. */
   last?: boolean | undefined;
-  /** Do not reopen a failure that the program has acted on. */
+  /** Retired: it has no effect. */
   strict?: boolean | undefined;
   /** Also release the exclusive key that the task holds with this fence. */
   release?: number | undefined;
@@ -1194,6 +1206,8 @@ export interface StepOptions {
   inDoubt?: boolean | undefined;
   /** Without `failed`: it has used its idempotency key. */
   keyed?: boolean | undefined;
+  /** You stop a replay that gives a record another input. The records from before the first with this field are `exempt` from that. */
+  checked?: boolean | undefined;
 }
 
 /** The named arguments of `queue.suspend`. */
@@ -1286,7 +1300,7 @@ export interface ListOptions {
   failed?: boolean | undefined;
   /** Leave out bodies, results, notes, answers, and the details of questions. With `text`, tasks that were searched on the disk keep them. */
   brief?: boolean | undefined;
-  /** Only unfinished tasks that may undo the work of a saga: its children, and what it has pushed after a cancel or a failure, or since its last wait. With `label`, the saga has that label too. */
+  /** Only tasks that a shielded step has led to, and that are not done. With `label`, the task of that step has the label too. */
   compensations?: boolean | undefined;
 }
 

@@ -16,7 +16,7 @@ import { LEAVING } from "../transport/lease.js";
 import { processing } from "../transport/trace.js";
 import { stringify } from "../values/json.js";
 import { verdict } from "../values/providers.js";
-import { Rejected, reason } from "../values/reason.js";
+import { Rejected, membersOf, reason } from "../values/reason.js";
 import { type Shapes, checked, fitted } from "../values/schema.js";
 import { UsageError } from "../values/usage.js";
 import { StaleError } from "../verbs/errors.js";
@@ -163,15 +163,19 @@ export class Attempts {
       isOfOther ||
       (held.isHalted && !kind && isFinal(error)) ||
       kind instanceof FatalError ||
+      membersOf(error).some((member) => member instanceof FatalError) ||
       error instanceof UsageError;
     const retryMs = kind instanceof RateLimitedError ? kind.retryAfterMs : undefined;
+    const steps = held instanceof Task ? held.causes(error) : {};
     await this.fail(held, {
       reason: reason(error, remark),
       fatal: fatal || undefined,
       retryMs,
       ...(held instanceof Task && kind instanceof OutageError && { outage: true, retryMs: kind.retryAfterMs }),
-      ...(held instanceof Task && held.causes(error)),
+      ...steps,
     }).catch((failure: unknown) => this.refused(failure, held));
+    const why = steps.causes?.length ? await held.holder.queue.why(held.id).catch(() => undefined) : undefined;
+    if (why?.remedy) held.holder.logger.warn(`task ${held.id} is dead: ${why.remedy}`);
     await this.spend(held);
   }
 

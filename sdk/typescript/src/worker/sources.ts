@@ -108,7 +108,7 @@ export class Tasks extends Source<Task> {
   }
 
   finish(task: Task, result: unknown, usage?: FinishUsage): Command {
-    if (this.terms.strict) checkKept(result);
+    checkKept(result);
     return this.command("finish", task, { result, usage, restartUnread: this.terms.restartUnread || undefined });
   }
 }

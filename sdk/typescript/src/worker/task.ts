@@ -11,12 +11,13 @@ import type { Synod, Transaction } from "../client/client.js";
 import { FatalError } from "../errors.js";
 import type { Payload } from "../handle.js";
 import { bytes, toApi } from "../names.js";
-import { isNewRound } from "../replay/doubts.js";
+import { type EachOptions, each } from "../replay/batches.js";
+import { doubtOfRestart } from "../replay/doubts.js";
 import { type Entrant, type Winner, branched, first } from "../replay/first.js";
 import { Halted, never } from "../replay/halt.js";
-import { leftInDoubt } from "../replay/loops.js";
 import { Questions } from "../replay/questions.js";
 import { type Durable, Run } from "../replay/run.js";
+import { Saga } from "../replay/sagas.js";
 import { LEAVING } from "../transport/lease.js";
 import type { Step, StepOptions } from "../replay/step.js";
 import { DISCARDS_MAX, step } from "../replay/steps.js";
@@ -161,7 +162,7 @@ export class Task<Body = Payload> extends Held<Body> {
    * Calls a function, and records its result or error. Later runs of the handler get that without a call.
    *
    * The function may make calls of the task itself. An error that ends the attempt is tried again in the next.
-   * The result is read from its record also in the first run: as JSON with maps and sets, or under `strict` as it was.
+   * The result is read from its record also in the first run, and comes back as it went in.
    */
   step<Returned, Result = Returned>(
     name: string,
@@ -169,6 +170,42 @@ export class Task<Body = Payload> extends Held<Body> {
     options: StepOptions<Returned, Result> = {},
   ): Promise<Result> {
     return this.calling((run) => step(run, run.call("step", "step", name), call, options));
+  }
+
+  /**
+   * Makes a step for each item, and returns their results when all have ended, or throws an `AggregateError`.
+   *
+   * The next attempt repeats only the failed items. The items must be the same in each run.
+   */
+  each<Item, Result>(
+    name: string,
+    items: Iterable<Item>,
+    call: (item: Item, step: Step) => Result | PromiseLike<Result>,
+    options: EachOptions<Item> = {},
+  ): Promise<Result[]> {
+    return this.calling((run) => each(run, name, items, call, options, false)) as Promise<Result[]>;
+  }
+
+  /** Like `each`, but returns the outcomes like `Promise.allSettled`. The failures among them are then final. */
+  eachSettled<Item, Result>(
+    name: string,
+    items: Iterable<Item>,
+    call: (item: Item, step: Step) => Result | PromiseLike<Result>,
+    options: EachOptions<Item> = {},
+  ): Promise<PromiseSettledResult<Result>[]> {
+    return this.calling((run) => each(run, name, items, call, options, true)) as Promise<
+      PromiseSettledResult<Result>[]
+    >;
+  }
+
+  /**
+   * Calls a function in which `saga.undo` registers steps that compensate.
+   *
+   * When an error or a cancel leaves it, its running steps and its children end first. Then the undos run in reverse, and the error goes on.
+   * A worker without `cancelGraceMs` gets one of 15 minutes for this task.
+   */
+  saga<T>(body: (saga: Saga) => T | PromiseLike<T>): Promise<T> {
+    return this.calling((run) => new Saga(run).around(body));
   }
 
   /** Pushes a child, once for all runs. It is cancelled if it is unfinished when this task ends. */
@@ -313,12 +350,9 @@ export class Task<Body = Payload> extends Held<Body> {
 
   /** Ends the handler, and lets the task begin again without its steps and children, perhaps with a new body. It keeps its number, unread signals, exclusive key and budget. Unfinished children are cancelled, except gathered ones that an operator has retried. */
   restart(body?: Payload): Promise<never> {
-    const missed = leftInDoubt(this.run.replay.root)?.name.slice(0, 60);
-    const doubted = missed && (body === undefined || !isNewRound(this.body, body)) ? missed : undefined;
-    const text = `a restart would repeat \`${doubted}\` after its failure, with a new idempotency key; give it \`retries\`; if the next round is a new one, give it another body`;
-    if (doubted && this.terms.strict) return this.run.fail(new FatalError(text));
-    if (doubted) this.run.checks.note(text);
-    else if (missed) this.run.checks.noteLostAnswers();
+    const doubt = doubtOfRestart(this.run, body);
+    if (doubt) return this.run.fail(doubt);
+    this.run.checks.noteLostAnswers();
     this.run.checks.leavesChildren("restarts");
     return this.run.endWith((txn) => txn.queue.restart(this.id, this.fence, { body }));
   }
@@ -337,10 +371,10 @@ export class Task<Body = Payload> extends Held<Body> {
   }
 
   /** @internal What the report of a failure says about recorded steps. */
-  causes(error: unknown): Pick<FailOptions, "causes" | "strict" | "discard" | "fatal"> {
+  causes(error: unknown): Pick<FailOptions, "causes" | "discard" | "fatal"> {
     const causes = this.begun?.checks.causes(error).map(({ order }) => order!);
-    if (this.terms.strict && (this.begun?.checks.followsBadReply(error) || this.begun?.keys.keepsTimeout(error)))
-      return { causes, strict: true, fatal: true };
+    if (this.begun?.checks.followsBadReply(error) || this.begun?.keys.keepsTimeout(error))
+      return { causes, fatal: true };
     const discard = this.begun?.checks.badReply(error);
     const again = discard !== undefined && {
       discard: [discard],
@@ -348,14 +382,13 @@ export class Task<Body = Payload> extends Held<Body> {
     };
     // The calls of a parallel agent are no reaction to a failure.
     const unhandled = causes?.filter((order) => this.begun!.replay.root.unhandled.has(order)).slice(0, DISCARDS_MAX);
-    if (this.terms.strict && !again && unhandled?.length) return { causes, strict: true, discard: unhandled };
-    // An error of the SDK is no reason to try the steps again that the handler has dealt with.
-    return causes ? { causes, strict: this.terms.strict || (this.isHalted && !causes.length), ...again } : {};
+    if (!again && unhandled?.length) return { causes, discard: unhandled };
+    return causes ? { causes, ...again } : {};
   }
 
   /** @internal Whether the step that has thrown an error may be tried again. */
   hasTries(error: unknown): boolean {
-    if (this.terms.strict && this.begun?.checks.hasActedOn(error)) return false;
+    if (this.begun?.checks.hasActedOn(error)) return false;
     return !this.begun?.checks.causes(error).some((record) => record.last);
   }
 
@@ -391,11 +424,10 @@ export class Task<Body = Payload> extends Held<Body> {
       if (this.begun) await this.begun.returned();
       return result;
     } catch (error) {
-      if (this.begun?.checks.followsBadReply(error) && (this.terms.strict || this.hasTries(error)))
-        this.begun.checks.noteHandledReply();
+      if (this.begun?.checks.followsBadReply(error)) this.begun.checks.noteHandledReply();
       // The node ends such a task as cancelled.
-      if (this.begun?.checks.endsCancel(error)) return undefined;
-      hasFailed = !this.begun?.checks.hasTripped(error);
+      if (this.begun?.checks.endsCancel(error)) return this.begun.checks.stopUnshielded();
+      hasFailed = true;
       if (this.begun?.keys.timeouts.size) await this.begun.keys.noteTimeout(error);
       throw error;
     } finally {

@@ -32,7 +32,7 @@ for (const [form, run] of Object.entries(readers))
     const { synod } = connect();
     let calls = 0;
     const settings = using(() => (calls++, fail(new FatalError("no such order"))));
-    working(context, synod, (task) => run(task, settings).then(null, (error) => task.ask("Refund?").then(() => String(error))), { strict: true });
+    working(context, synod, (task) => run(task, settings).then(null, (error) => task.ask("Refund?").then(() => String(error))));
     assert.deepEqual([(await play(synod, ["yes"])).result, calls, settings.model.doGenerateCalls.length + settings.model.doStreamCalls.length], ["FatalError: no such order", 1, 1]);
   });
 
@@ -46,7 +46,7 @@ for (const [reader, run] of Object.entries(readers))
       working(context, synod, (task) => {
         const settings = place === "tool" ? using(down) : place === "sub-agent" ? using(() => forms.streamText?.(task, { model })) : { model };
         return task.step("agent", () => run(task, settings).then(() => "chosen"), { retries: 1, backoffMs: 0 }).catch(() => "refund");
-      }, { strict: true });
+      });
       const perTry = place === "busy model" ? 3 : 1;
       for (const tries of [1, 2]) {
         [calls, failures] = [0, tries * perTry];
@@ -55,28 +55,27 @@ for (const [reader, run] of Object.entries(readers))
       }
     });
 
-for (const strict of [false, true])
-  for (const shape of ["step", "retries", "retries step", "retries tool", "step retries", "step tool", "tool step"])
-    test(`an unusable reply is replaced inside of: ${shape}${strict ? ", strict" : ""}`, async (context) => {
-      const [{ synod }, whole] = [connect(), new Mock(script([]))];
-      const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
-      /** @type {string[]} */
-      let texts = [];
-      const model = new Mock({ doGenerate: async (call) => ({ ...(await new Mock(script([])).doGenerate(call)), content: [{ type: "text", text: texts.shift() ?? "" }] }) });
-      /** @type {(task: Task, layers: string[]) => Promise<unknown>} */
-      const inside = async (task, [layer, ...rest]) => {
-        if (!layer) return (await generateText(durable(task, { model, output, prompt: "count" }))).output;
-        if (layer !== "tool") return task.step(layer, () => inside(task, rest), layer === "step" ? {} : { retries: 2, backoffMs: 0 });
-        return (await generateText(durable(task, { ...using(() => inside(task, rest)), prompt: "ask" }))).steps[0]?.toolResults[0]?.output;
-      };
-      working(context, synod, async (task) => (await generateText(durable(task, { model: whole, prompt: "greet" })), inside(task, shape.split(" "))), { strict });
-      for (const bad of [2, 3]) {
-        texts = [...Array(bad).fill("no"), '{"n":1}'];
-        const { state, result } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
-        assert.deepEqual([state, result, texts.length], bad === 2 ? ["done", { n: 1 }, 0] : ["dead", undefined, 1]);
-      }
-      assert.equal(whole.doGenerateCalls.length, 2);
-    });
+for (const shape of ["step", "retries", "retries step", "retries tool", "step retries", "step tool", "tool step"])
+  test(`an unusable reply is replaced inside of: ${shape}`, async (context) => {
+    const [{ synod }, whole] = [connect(), new Mock(script([]))];
+    const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
+    /** @type {string[]} */
+    let texts = [];
+    const model = new Mock({ doGenerate: async (call) => ({ ...(await new Mock(script([])).doGenerate(call)), content: [{ type: "text", text: texts.shift() ?? "" }] }) });
+    /** @type {(task: Task, layers: string[]) => Promise<unknown>} */
+    const inside = async (task, [layer, ...rest]) => {
+      if (!layer) return (await generateText(durable(task, { model, output, prompt: "count" }))).output;
+      if (layer !== "tool") return task.step(layer, () => inside(task, rest), layer === "step" ? {} : { retries: 2, backoffMs: 0 });
+      return (await generateText(durable(task, { ...using(() => inside(task, rest)), prompt: "ask" }))).steps[0]?.toolResults[0]?.output;
+    };
+    working(context, synod, async (task) => (await generateText(durable(task, { model: whole, prompt: "greet" })), inside(task, shape.split(" "))));
+    for (const bad of [2, 3]) {
+      texts = [...Array(bad).fill("no"), '{"n":1}'];
+      const { state, result } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
+      assert.deepEqual([state, result, texts.length], bad === 2 ? ["done", { n: 1 }, 0] : ["dead", undefined, 1]);
+    }
+    assert.equal(whole.doGenerateCalls.length, 2);
+  });
 
 for (const fault of ["reply", "streamed reply", "sub-agent"])
   for (const refunds of [false, true])
@@ -96,10 +95,10 @@ for (const fault of ["reply", "streamed reply", "sub-agent"])
       const both = async (/** @type {Task} */ task) => {
         const [first] = await Promise.allSettled([own(task).finally(failed.open), generateText(durable(task, { ...common, ...other }, { name: "other" }))]);
         if (first.status === "fulfilled") return;
-        if (refunds) await task.step("refund", () => 1);
+        if (refunds) await task.step("refund", () => 1, { shielded: true });
         throw first.reason;
       };
-      working(context, synod, (task) => task.step("both", () => both(task), { retries: 1, backoffMs: 200 }), { strict: true });
+      working(context, synod, (task) => task.step("both", () => both(task), { retries: 1, backoffMs: 200 }));
       const { state } = await ended(synod, (await synod.queue.push("work")).task);
       assert.deepEqual([state, calls], refunds ? ["dead", { own: 1, other: 2 }] : ["done", { own: 3, other: 2 }]);
     });
@@ -113,9 +112,9 @@ for (const refunds of [false, true])
     working(context, synod, async (task) => {
       const [first] = await Promise.allSettled([generateText(durable(task, { ...common, ...flaky })).finally(failed.open), generateText(durable(task, { ...common, ...other }, { name: "other" }))]);
       if (first.status === "fulfilled") return;
-      if (refunds) await task.step("refund", () => 1);
+      if (refunds) await task.step("refund", () => 1, { shielded: true });
       throw first.reason;
-    }, { strict: true });
+    });
     const { state } = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
     assert.deepEqual([state, calls], refunds ? ["dead", 1] : ["done", 2]);
   });
@@ -126,7 +125,7 @@ for (const [before, after, state] of /** @type {const} */ ([["a b", "b", "dead"]
     working(context, synod, async (task) => {
       for (const prompt of (task.attempt === 1 ? before : after).split(" ")) await generateText(durable(task, { model, prompt }));
       if (task.attempt === 1) fail();
-    }, { strict: true });
+    });
     const end = await ended(synod, (await synod.queue.push("work", null, { backoffMs: 0 })).task);
     assert.deepEqual([end.state, /recorded for another call/.test(end.history.at(-1)?.reason ?? "")], [state, state === "dead"]);
   });
@@ -134,8 +133,8 @@ for (const [before, after, state] of /** @type {const} */ ([["a b", "b", "dead"]
 test("a model is not asked again after a compensation", async (context) => {
   const [{ synod }, model] = [connect(), new Mock(script([]))];
   const output = (await import("ai")).Output.object({ schema: z.object({ n: z.number() }) });
-  const refund = (/** @type {Task} */ task, /** @type {Error} */ error) => task.step("refund", () => 1).then(() => fail(error));
-  working(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" })).catch((/** @type {Error} */ error) => refund(task, error)), { strict: true });
+  const refund = (/** @type {Task} */ task, /** @type {Error} */ error) => task.step("refund", () => 1, { shielded: true }).then(() => fail(error));
+  working(context, synod, (task) => generateText(durable(task, { model, output, prompt: "count" })).catch((/** @type {Error} */ error) => refund(task, error)));
   const { task } = await ended(synod, (await synod.queue.push("work")).task);
   await synod.queue.retry(task);
   assert.deepEqual([(await ended(synod, task)).state, model.doGenerateCalls.length], ["dead", 1]);
@@ -171,6 +170,6 @@ test("next to an agent, a replay waits for a branch that takes seconds to reach 
     if (task.attempt === 1) fail(new Error(await slow()));
     return Promise.all([slow(), task.step("new", () => "new")]);
   };
-  working(context, synod, handle, { strict: true });
+  working(context, synod, handle);
   assert.deepEqual((await play(synod)).result, ["old", "new"]);
 });

@@ -61,33 +61,18 @@ for (const [form, run] of Object.entries(forms)) {
     assert.equal(text(await all(synod.queue.follow(task))), `wait;wait;${ANSWER}`);
   });
 
-  for (const strict of [false, true])
-    test(`${form}: a payment whose answer is lost is not left to the model silently, ${strict ? "with" : "without"} strict`, async (context) => {
-      const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];
-      const handler = (/** @type {Task} */ task) => {
-        const execute = () => task.step("fee", ({ key }) => (keys.push(key) === 1 ? fail(new TypeError("fetch failed")) : "paid"));
-        return run(task, { model: new Mock(script([[call("pay", "p", {})]])), tools: { pay: tool({ inputSchema: z.object({}), execute }) } });
-      };
-      working(context, synod, handler, { strict });
-      const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
-      const { state } = await ended(synod, task);
-      const isWarned = (await synod.queue.why(task)).because.join().includes("lost only its answer");
-      assert.deepEqual([state, keys.length, new Set(keys).size, isWarned], ["done", strict ? 2 : 1, 1, !strict]);
-    });
-
-  for (const said of ["Error: no answer", "Error: card declined"])
-    test(`${form}: a strict model repeats a payment only after a refusal: ${said}`, async (context) => {
-      const [{ synod }, keys] = [connect(), new Set()];
-      const handler = (/** @type {Task} */ task) => {
-        const pay = tool({ inputSchema: z.object({ why: z.string() }), execute: () => (keys.add(task.stepKey), said) });
-        return run(task, { model: new Mock(script([[call("pay", "p", { why: "it is due" })], [call("pay", "q", { why: "once more" })]])), tools: { pay } });
-      };
-      working(context, synod, handler, { strict: true });
-      const { task } = await synod.queue.push("work", null);
-      const { state } = await ended(synod, task);
-      const isSaid = (await synod.queue.why(task)).because.join().includes("with a new idempotency key");
-      assert.deepEqual([state, keys.size, isSaid], said.includes("declined") ? ["done", 2, false] : ["dead", 1, true]);
-    });
+  test(`${form}: a payment whose answer is lost is not left to the model silently`, async (context) => {
+    const [{ synod }, keys] = [connect(), /** @type {string[]} */ ([])];
+    const handler = (/** @type {Task} */ task) => {
+      const execute = () => task.step("fee", ({ key }) => (keys.push(key) === 1 ? fail(new TypeError("fetch failed")) : "paid"));
+      return run(task, { model: new Mock(script([[call("pay", "p", {})]])), tools: { pay: tool({ inputSchema: z.object({}), execute }) } });
+    };
+    working(context, synod, handler);
+    const { task } = await synod.queue.push("work", null, { backoffMs: 0 });
+    const { state } = await ended(synod, task);
+    const isWarned = (await synod.queue.why(task)).because.join().includes("lost only its answer");
+    assert.deepEqual([state, keys.length, new Set(keys).size, isWarned], ["done", 2, 1, false]);
+  });
 
   test(`${form}: a call that the framework repeats is one step`, async (context) => {
     const [{ synod }, { calls, settings }] = [connect(), writer({ before: (n) => n === 1 && fail(busy()) })];
@@ -108,7 +93,7 @@ for (const [form, run] of Object.entries(forms)) {
     const [{ synod }, books] = [connect(), /** @type {string[]} */ ([])];
     const order = async (/** @type {Task} */ task) => {
       await task.step("pay", () => synod.queue.cancel(task.id));
-      await task.ask("Send?").catch(() => task.step("refund", () => books.push("refund") === 1 && fail()));
+      await task.ask("Send?").catch(() => task.step("refund", () => books.push("refund") === 1 && fail(), { shielded: true }));
     };
     const model = new Mock(script([[call("only", "o", {})]]));
     working(context, synod, (task) => run(task, { model, tools: { only: tool({ inputSchema: z.object({}), execute: () => order(task) }) } }), { cancelGraceMs: 600_000 });
@@ -192,11 +177,11 @@ for (const [reader, run] of Object.entries(readers))
         } catch (error) {
           assert.ok(error instanceof TaskCancelled, String(error));
           await task.ask("Refund?");
-          await task.step("refund", () => effect("refund"));
+          await task.step("refund", () => effect("refund"), { shielded: true });
           throw error;
         }
         await task.step("ship", () => effect("ship"));
-      }, { cancelGraceMs: 600_000, strict: true });
+      }, { cancelGraceMs: 600_000 });
       const { task } = await synod.queue.push("work");
       const next = stops(synod, task, "queue.cancelled");
       let shown;

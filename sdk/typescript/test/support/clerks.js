@@ -65,4 +65,4 @@ const isMetered = process.argv[2] === "meter.js";
 if (isMetered) meter({ replay: true });
 const work = (/** @type {Task} */ task) => (isMetered ? metered : vercel)(task, task.body);
 void new Synod().queue.work("plain", work, { concurrency: 10 });
-await new Synod().queue.work("strict", work, { concurrency: 10, strict: true, prompts: true });
+await new Synod().queue.work("strict", work, { concurrency: 10, prompts: true });

@@ -42,11 +42,11 @@ async function order(task) {
     bug("bug after");
     await task.step("ship", () => null);
   } catch (error) {
-    await task.ask("Undo?");
-    await task.step("undo", () => error instanceof TaskCancelled);
+    await task.step("approve", () => task.ask("Undo?"), { shielded: true });
+    await task.step("undo", () => error instanceof TaskCancelled, { shielded: true });
     throw error;
   }
 }
 
-void new Synod().queue.work("order", order, { strict: true, cancelGraceMs: 600_000 });
+void new Synod().queue.work("order", order, { cancelGraceMs: 600_000 });
 await new Synod().queue.work("chat", (/** @type {import("synod").Task<string>} */ task) => (task.body === "child" ? task.ask("Which?") : answer(task, task.body.trim(), true)), { concurrency: 50 });

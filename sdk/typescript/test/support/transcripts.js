@@ -116,11 +116,11 @@ for (const way of WAYS) {
       const title = `${way}, ${api}, ${streams ? "streamed" : "whole"}`;
 
       test(`${title}: sub-agents and a question`, async (context) => {
-        const { synod, served, push, work } = await open(context, { ...job, asks: true });
+        const { synod, served, push, work } = await open(context, { ...job, asks: way !== "meter" });
         const task = await push();
         work();
-        await happens(synod, "parked", task);
-        await synod.queue.answer(task, "yes");
+        // Without a record of the reply before it, a question would be about another one after the wait.
+        if (way !== "meter") await happens(synod, "parked", task).then(() => synod.queue.answer(task, "yes"));
         const { chats } = await judge(synod, task, served, way);
         if (way !== "meter") assert.deepEqual(chats.map((one) => [one["gen_ai.agent.name"], one.step.split("/").length]), [1, 2, 3, 3, 2, 1].map((depth) => [way === "adapter" ? ["boss", "clerk", "porter"][depth - 1] : undefined, depth]));
       });
