@@ -69,6 +69,7 @@ struct Found {
     unique: Option<(String, String)>,
     /// Whether it has yet to handle its cancel.
     is_cancelling: bool,
+    is_done: bool,
 }
 
 impl Found {
@@ -77,7 +78,7 @@ impl Found {
         let has_failed = task["state"] == "dead" || task["state"] == "cancelled";
         let unique = text("queue").zip(text("unique")).filter(|_| has_failed);
         let is_cancelling = task["cancel"] == "requested" || task["cancel"] == "delivered";
-        Found { parent: task["parent"].as_u64(), unique, is_cancelling }
+        Found { parent: task["parent"].as_u64(), unique, is_cancelling, is_done: task["state"] == "done" }
     }
 }
 
@@ -187,17 +188,19 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
     let states = state.as_ref().map_or(usual, std::slice::from_ref);
     let spares = is_by_label && matches.word("queue").is_none() && !matches.is("force");
     // The shielded ones are listed last, so that none is new to that list.
-    let select = async || {
-        let mut found = find(&space, matches, states.iter().map(|state| json!({"state": state}))).await?;
-        let refunds =
-            find(&space, matches, spares.then(|| json!({"state": state, "compensations": true}))).await?;
-        found.retain(|task, _| !refunds.contains_key(task));
+    let select = async |after: Option<u64>| {
+        let by_state = || states.iter().map(|state| json!({"state": state})).collect();
+        let lists = after.map_or_else(by_state, |after| vec![json!({"after": after})]);
+        let mut found = find(&space, matches, lists).await?;
+        let shielded = spares.then(|| json!({"state": state, "compensations": true, "after": after}));
+        let refunds = find(&space, matches, shielded).await?;
+        found.retain(|task, it| !refunds.contains_key(task) && (after.is_none() || !it.is_done));
         Ok::<_, Failure>((found, refunds.into_keys().collect::<Vec<_>>()))
     };
     let (mut changed, mut refused, mut progress) = (Vec::<Value>::new(), Vec::new(), Progress::default());
     let resumes = name == "retry" && state == Some("cancelled");
     let ending = if resumes { cancelling(&space, matches, &LIFE[..UNFINISHED]).await? } else { Vec::new() };
-    let (mut found, mut left) = select().await?;
+    let (mut found, mut left) = select(None).await?;
     let ending = ending.into_iter().filter(|task| !found.contains_key(task));
     refused.extend(
         ending.map(|task| format!("task {task}: it is still being cancelled; try again when it has ended")),
@@ -238,13 +241,20 @@ pub async fn run(place: &Place, name: &str, matches: &ArgMatches) -> Result<Exit
             break;
         }
         // A new task without a parent does not come from the cancelled runs.
-        let found;
-        (found, left) = select().await?;
-        tasks = found
-            .into_iter()
-            .filter(|it| it.1.parent.is_some() && !tried.contains(&it.0))
-            .map(|it| it.0)
-            .collect();
+        let new = |found: BTreeMap<u64, Found>| -> Vec<u64> {
+            found
+                .into_iter()
+                .filter(|it| it.1.parent.is_some() && !tried.contains(&it.0))
+                .map(|it| it.0)
+                .collect()
+        };
+        // The newest come first and by one list, because a chain of short tasks would outrun the lists by state.
+        tasks = new(select(tried.last().copied()).await?.0);
+        if tasks.is_empty() {
+            let found;
+            (found, left) = select(None).await?;
+            tasks = new(found);
+        }
         if round == ROUNDS_MAX {
             refused.extend(
                 tasks
