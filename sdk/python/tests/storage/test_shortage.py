@@ -21,14 +21,19 @@ def model(task):
     open(os.environ["GATE"]).read()
     task.emit("text")
     return "x" * 9000
-synod.Worker("work", lambda task: [task.step("model", model, task), task.spawn("idle", "x").id]).run()
+def work(task):
+    if not task.body:
+        task.step("model", model, task)
+        task.gather([task.spawn("work", "child")])
+synod.Worker("work", work).run()
 """
 TYPESCRIPT = """
 import { readFile } from "node:fs/promises";
 import { Synod } from "synod";
 await new Synod().queue.work("work", async (task) => {
+  if (task.body) return;
   await task.step("model", async () => (await readFile(process.env.GATE), task.emit("text"), "x".repeat(9000)));
-  await task.spawn("idle", "x");
+  await task.gather([await task.spawn("work", "child")]);
 });
 """
 SHELL = f"""{SYNOD} step model -- sh -c 'cat $GATE; seq 3000' && {SYNOD} step child --spawn idle --body x"""

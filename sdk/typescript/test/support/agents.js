@@ -176,7 +176,7 @@ for (const [reader, run] of Object.entries(readers))
           await run(task, { model: modelOf("model"), tools: { only: tool({ inputSchema: z.object({}), needsApproval: place === "approval", execute }) }, ...more });
         } catch (error) {
           assert.ok(error instanceof TaskCancelled, String(error));
-          await task.ask("Refund?");
+          await task.step("agree", () => task.ask("Refund?"), { shielded: true });
           await task.step("refund", () => effect("refund"), { shielded: true });
           throw error;
         }

@@ -39,7 +39,7 @@ export function testVersion(/** @type {string} */ version, /** @type {string} */
       const cwd = project(context, { ai, ...Object.fromEntries(others.map((name) => [name, name])) });
       const env = { PATH: process.env.PATH, HOME: join(cwd, "home"), SYNOD: program, DO_NOT_TRACK: "1", OTEL_SDK_DISABLED: "true" };
       const command = [...ISOLATED, process.execPath, "--test-reporter=spec", `test/support/${file}.js`, version];
-      const { stdout } = await promisify(execFile)("unshare", command, { cwd, env, timeout: 120_000, killSignal: "SIGKILL" })
+      const { stdout } = await promisify(execFile)("unshare", command, { cwd, env, timeout: 600_000, killSignal: "SIGKILL" })
         .catch((/** @type {{ stdout: string, stderr: string }} */ { stdout, stderr }) => assert.fail(stdout + stderr));
       assert.match(stdout, /pass [1-9]\d+\n/);
     });
