@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from test_steps import Form, ended
-from workers import both, working
+from workers import both, stops, working
 
 from synod import Client, Worker
 
@@ -144,3 +144,30 @@ def test_it_waits_for_a_block_that_has_lost_a_race(client: Client) -> None:
         left.set()
 
     check_late_write(client, handler, left, go_on, is_pushed=False)
+
+
+def test_a_block_that_has_lost_a_race_replays_beside_a_step_that_was_to_be_tried_again(client: Client) -> None:
+    async def handler(task: Any) -> Any:
+        holds = asyncio.Event()
+
+        async def fail() -> None:
+            await holds.wait()
+            raise ConnectionError
+
+        async def block() -> None:
+            async with task.hold("key"):
+                holds.set()
+                await task.sleep("nap", 600)
+
+        await task.first(task.with_options(retries=1, backoff=600).step("try", fail), task.receive("go"), block())
+        await task.sleep("nap", 0)
+        return await task.ask("Go on?")
+
+    with working(client, handler):
+        task = client.queue.push("work").task
+        next(one for one in client.events(after="0", event="queue.stepped") if one.data["name"] == "(retry)")
+        client.queue.signal(task, "go")
+        next(stops(client, task))
+    with working(client, handler):
+        client.queue.answer(task, "yes")
+        assert ended(client, task).result == "yes"

@@ -110,7 +110,7 @@ class Records:
         self.released: dict[int, int] = {}
         """For the other fences, the number of the release."""
         self.by_order: dict[int, Key] = {}
-        """The calls with an outcome since the first hold."""
+        """The calls with an outcome, once the task has had a hold."""
         self.keyed: set[Key] = set()
         """The calls in graphs that have read their idempotency keys."""
         self.keyed_left: dict[Key, tuple[str | None, Fields]] = {}
@@ -155,8 +155,11 @@ class Records:
         self.by_key[key] = record
         self._has_withdrawals |= key.name.startswith(WITHDRAWAL)
         self.highest = max(self.highest, record.get("order", 0))
-        if (self.by_order or key.kind == "hold") and (order := record.get("number" if "child" in record else "order")):
-            self.by_order[order] = key
+        if self.by_order or key.kind == "hold":
+            # A wait that began before the first hold may have ended after it.
+            for own, one in [(key, record)] if self.by_order else list(self.by_key.items()):
+                if order := one.get("number" if "child" in one else "order"):
+                    self.by_order[order] = own
         if record.get("state") == "failed" and is_marked(record):
             self.in_doubt[key] = record["result"]
         elif self.in_doubt:
