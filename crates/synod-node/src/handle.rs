@@ -177,12 +177,9 @@ impl Handle {
         self.shared.news.index.subscribe()
     }
 
-    /// How many queries wait for events.
+    /// How many callers wait for [`news`](Self::news).
     pub fn readers(&self) -> usize {
-        crate::support::mutex::locked(&self.shared.news.watched)
-            .values()
-            .map(watch::Sender::receiver_count)
-            .sum()
+        self.shared.news.index.receiver_count()
     }
 
     /// The newest durable index at which the machine with this tag emitted an event since the node started.

@@ -62,7 +62,6 @@ mod rows;
 mod vocabulary;
 mod why;
 
-pub use names::is_pattern;
 pub use vocabulary::*;
 
 use crate::codec::Wire;

@@ -126,8 +126,6 @@ pub(crate) enum Trouble {
     Over,
     /// An error message; the work is tried again.
     Later(String),
-    /// The same for a damaged segment.
-    Damaged(String),
 }
 
 impl Trouble {
@@ -141,7 +139,6 @@ impl From<synod_log::Fault> for Trouble {
     fn from(fault: synod_log::Fault) -> Trouble {
         match fault {
             synod_log::Fault::Closed => Trouble::Over,
-            fault @ synod_log::Fault::Damaged { .. } => Trouble::Damaged(fault.to_string()),
             fault => Trouble::later(fault),
         }
     }
@@ -190,9 +187,6 @@ pub enum StartError {
     /// The space could not be opened when the node started.
     #[error("{0}")]
     NotServed(String),
-    /// The node cannot afford a new space.
-    #[error("{0}")]
-    NoRoom(String),
     /// Not a valid name for a space.
     #[error(
         "`{0}` is not a valid space name; use 1 to 64 of a-z, 0-9, `-`, `_` and `.`, starting with a letter or digit"
@@ -206,7 +200,6 @@ impl StartError {
         match self {
             StartError::Log { source: synod_log::Fault::Damaged { .. }, .. } => "its log is damaged",
             StartError::Fold { .. } => "its files do not belong together, or it cannot be folded",
-            StartError::NoRoom(_) => "the node has no room for another space",
             _ => "its files cannot be opened",
         }
     }

@@ -11,5 +11,4 @@ mod lives;
 mod payload_readers;
 mod projections;
 mod redact;
-mod spaces;
 mod waits;

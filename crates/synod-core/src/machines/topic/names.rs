@@ -61,8 +61,7 @@ fn check_parts(what: &str, name: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Whether a name stands for several topics.
-pub fn is_pattern(name: &str) -> bool {
+pub(super) fn is_pattern(name: &str) -> bool {
     name.contains(['*', '>'])
 }
 

@@ -11,13 +11,11 @@ use super::segment;
 pub struct Options {
     /// The size limit of an entry, in bytes.
     pub entry_max: usize,
-    /// The size of the first segment in bytes, if that is less than `segment_min`. Each new segment is twice as large as the largest one, up to `segment_max`.
-    pub segment_first: u64,
-    /// The smallest segment in bytes, once the log has grown to it.
+    /// The size of the first segment in bytes. Each new segment is twice as large as the largest one, up to `segment_max`.
     pub segment_min: u64,
     /// The largest regular segment in bytes. An entry that is larger gets a segment of its own.
     pub segment_max: u64,
-    /// The size of the zero-filled reserve for `Class::Reserved` on a full disk, in bytes. Until the log has grown to `segment_min`, it is as large as a segment.
+    /// The size of the zero-filled reserve for `Class::Reserved` on a full disk, in bytes.
     pub reserve: u64,
     /// How many trimmed files are kept for reuse; others are removed.
     pub spares_max: usize,
@@ -32,7 +30,6 @@ impl Default for Options {
     fn default() -> Options {
         Options {
             entry_max: 16 << 20,
-            segment_first: u64::MAX,
             segment_min: 1 << 20,
             segment_max: 64 << 20,
             reserve: 1 << 20,
@@ -44,9 +41,9 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The defaults of a node, which may have thousands of small logs.
+    /// The defaults with a pool, as a node uses them.
     pub fn with_pool(pool: Arc<Pool>) -> Options {
-        Options { pool, segment_first: 32 << 10, ..Options::default() }
+        Options { pool, ..Options::default() }
     }
 
     /// Limits all sizes to the range that the format allows.
@@ -54,7 +51,6 @@ impl Options {
         let least = segment::length_for(0);
         self.entry_max = self.entry_max.min(1 << 30);
         self.segment_min = self.segment_min.clamp(least, 1 << 30).next_multiple_of(4096);
-        self.segment_first = self.segment_first.clamp(least, self.segment_min).next_multiple_of(4096);
         self.segment_max = self.segment_max.clamp(self.segment_min, 1 << 30).next_multiple_of(4096);
         self.reserve = self.reserve.clamp(least, 1 << 30).next_multiple_of(4096);
         self

@@ -29,8 +29,7 @@ pub enum Step {
 pub struct Record {
     pub header: Header,
     pub offset: u64,
-    /// As it is stored.
-    pub payload: Entry,
+    payload: Entry,
     is_compressed: bool,
 }
 
