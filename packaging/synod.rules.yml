@@ -27,6 +27,10 @@ groups:
         for: 1h
         annotations:
           summary: "At this rate, the disk of {{ $labels.instance }} is full within three days."
+      - alert: SynodBackupIsOld
+        expr: min(synod_backup_age_seconds) > 2 * 86400
+        annotations:
+          summary: "The last complete backup is more than two days old; run `synod backup` to see why."
       - alert: SynodOverloaded
         expr: increase(synod_overloaded_total[5m]) > 0
         annotations:

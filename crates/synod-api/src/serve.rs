@@ -53,7 +53,10 @@ async fn run(
 ) -> io::Result<()> {
     let origins = options.check()?;
     options.limits = options.limits.within(|nth, least| node.part_of_memory(nth, least));
-    let connections_max = options.limits.connections_max.min(files_allowed(node.spaces().len()));
+    let connections_max = options
+        .limits
+        .connections_max
+        .min(node.files_for_connections().clamp(16, Semaphore::MAX_PERMITS >> 3));
     let tls = options.tls.map(tls::TlsServer::new).transpose()?;
     let listener = listen(options.addr, &any_port("--http"))?;
     let redis = options
@@ -130,10 +133,4 @@ async fn run(
 /// What to do if the port of this option cannot be opened.
 fn any_port(option: &str) -> String {
     format!("choose another address with {option}, or `{option} 127.0.0.1:0` for any free port")
-}
-
-/// The possible number of connections, next to the files of so many spaces.
-fn files_allowed(spaces: usize) -> usize {
-    // Reserve some for the logs, the event logs and the checkpoints.
-    synod_host::raise_file_limit().saturating_sub(120 + 8 * spaces).clamp(16, Semaphore::MAX_PERMITS >> 3)
 }

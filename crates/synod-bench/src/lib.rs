@@ -10,6 +10,7 @@ mod blobs;
 mod client;
 mod cluster;
 mod decisions;
+mod erasure;
 mod fold;
 mod inside;
 mod machine;
@@ -18,6 +19,7 @@ mod outside;
 mod report;
 mod runs;
 mod served;
+mod spaces;
 mod streams;
 mod texts;
 
@@ -77,18 +79,20 @@ const PARTS: &[Part] = &[
         blobs::in_clusters,
     ),
     ("ticks", "delay of schedule firings and of their events", runs::measure),
+    ("spaces", "what 100 and 1,000 idle spaces cost, and as many idle subscribers", spaces::measure),
+    ("erasure", "erasing one run and a customer's runs among up to 10,000", erasure::measure),
     (
-        LARGE,
+        "messages",
         "ten million messages in a topic: memory, reads at any offset, disk freed by retention",
         messages::measure,
     ),
 ];
-/// The measurement that runs only if it is named.
-const LARGE: &str = "messages";
+/// The measurements that run only if they are named.
+const LARGE: [&str; 2] = ["erasure", "messages"];
 
 fn help() -> String {
     let list = |large| -> String {
-        let parts = PARTS.iter().filter(|part| (part.0 == LARGE) == large);
+        let parts = PARTS.iter().filter(|part| LARGE.contains(&part.0) == large);
         parts.map(|(name, about, _)| format!("  {name:<9} {about}\n")).collect()
     };
     format!(
@@ -98,7 +102,7 @@ Usage: synod bench [PART…] [--quick] [--json] [--check] [--dir DIR]
 
 Parts (default: all):
 {}
-Runs only if named, because it takes minutes and 8 GB of disk space:
+Only if named, because they take minutes and up to 8 GB of disk space:
 {}
 Options:
   --check    exit with 1 if a target is missed
@@ -160,7 +164,7 @@ fn measure(parts: &[String], bench: &mut Bench) -> Result {
     bench.fact("calibration before", machine::calibrate(), "ms");
     machine::disk(bench)?;
     for (name, _, measure) in PARTS {
-        if parts.iter().any(|part| part == name) || parts.is_empty() && *name != LARGE {
+        if parts.iter().any(|part| part == name) || parts.is_empty() && !LARGE.contains(name) {
             measure(bench)?;
         }
     }

@@ -84,6 +84,16 @@ impl Served {
         output(&mut command).map(|_| start.elapsed().as_secs_f64())
     }
 
+    /// Starts `synod` as a client of this node.
+    pub fn spawn(&self, words: &[&str]) -> Result<Running> {
+        Ok(Running::silent(synod()?.args(words).arg("--data").arg(&self.data))?)
+    }
+
+    /// Its process.
+    pub fn id(&self) -> u32 {
+        self.process.id()
+    }
+
     /// Its memory.
     pub fn memory(&self) -> synod_host::Memory {
         synod_host::memory(Some(self.process.id()))

@@ -17,6 +17,23 @@ use crate::window::Window;
 /// The first bytes of a checkpoint in this format.
 pub const MAGIC: &[u8; 8] = b"SYNODCP2";
 
+/// Returns the state and the bodies of a checkpoint, if both match their hashes.
+pub fn verified(bytes: &[u8]) -> Result<[&[u8]; 2], Malformed> {
+    let mut from = Reader::new(bytes);
+    if from.array::<8>()? != MAGIC {
+        return Err(Malformed("checkpoint magic"));
+    }
+    let state_len = usize::try_from(from.u64_le()?).map_err(|_| Malformed("checkpoint length"))?;
+    let state = from.take(state_len)?;
+    let rest = from.rest();
+    let (bodies, hashes) =
+        rest.split_at_checked(rest.len().wrapping_sub(64)).ok_or(Malformed("checkpoint hashes"))?;
+    if blake3::hash(state).as_bytes() != &hashes[..32] || blake3::hash(bodies).as_bytes() != &hashes[32..] {
+        return Err(Malformed("checkpoint hash"));
+    }
+    Ok([state, bodies])
+}
+
 impl Fold {
     /// Writes the fold as a checkpoint and returns it with the hash of its canonical part.
     pub fn save(&self) -> (Vec<u8>, Digest) {
@@ -70,20 +87,7 @@ impl Fold {
 
     /// Loads a checkpoint after verifying both hashes.
     pub fn load(bytes: &[u8]) -> Result<Self, Malformed> {
-        let mut from = Reader::new(bytes);
-        if from.array::<8>()? != MAGIC {
-            return Err(Malformed("checkpoint magic"));
-        }
-        let state_len = usize::try_from(from.u64_le()?).map_err(|_| Malformed("checkpoint length"))?;
-        let state = from.take(state_len)?;
-        let rest = from.rest();
-        let (bodies, hashes) =
-            rest.split_at_checked(rest.len().wrapping_sub(64)).ok_or(Malformed("checkpoint hashes"))?;
-        if blake3::hash(state).as_bytes() != &hashes[..32] || blake3::hash(bodies).as_bytes() != &hashes[32..]
-        {
-            return Err(Malformed("checkpoint hash"));
-        }
-        let (mut state, mut bodies) = (Reader::new(state), Reader::new(bodies));
+        let [mut state, mut bodies] = verified(bytes)?.map(Reader::new);
         let fold = Fold::load_state(&mut state, &mut bodies)?;
         state.end()?;
         bodies.end()?;

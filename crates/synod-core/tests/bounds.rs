@@ -376,3 +376,53 @@ fn an_account_keeps_its_newest_movements() {
     assert_eq!(oldest["movements"].as_array().map(Vec::len), Some(1));
     assert_eq!(oldest["movements"][0]["balance"], 6);
 }
+
+#[test]
+fn a_full_space_refuses_new_work_and_lets_a_running_task_end() {
+    let mut world = World::new();
+    world.set("bodies_max_bytes", 1 << 20);
+    world.run_as("heron", "queue.push", json!({"queue": "q"}));
+    let held = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+    let (task, fence) = (&held["task"], &held["fence"]);
+    for size in [100_000, 1_000, 10] {
+        while world.try_as("heron", "queue.push", json!({"queue": "other", "body": "x".repeat(size)})).is_ok()
+        {
+        }
+    }
+    world.set("tasks_max", 1);
+    assert_eq!(
+        world.try_as("heron", "queue.signal", json!({"task": task, "name": "go"})),
+        Err(Code::Exhausted)
+    );
+    world.run_as("wren", "queue.emit", json!({"task": task, "fence": fence, "chunks": [{"data": "a"}]}));
+    world.run_as("wren", "queue.step", json!({"task": task, "fence": fence, "name": "s", "result": "b"}));
+    let child =
+        json!({"queue": "q", "parent": task, "fence": fence, "step": "child", "body": "x".repeat(1_000)});
+    world.run_as("wren", "queue.push", child);
+    world.run_as("wren", "queue.finish", json!({"task": task, "fence": fence, "result": "c"}));
+}
+
+#[test]
+fn each_page_of_an_ended_run_is_what_it_was_before_the_end() {
+    let mut world = World::new();
+    world.run_as("heron", "queue.push", json!({"queue": "q"}));
+    let held = world.run_as("wren", "queue.claim", json!({"queue": "q"}))["tasks"][0].take();
+    let (task, fence) = (&held["task"], &held["fence"]);
+    for n in 1..=20 {
+        let (name, result) = (if n % 7 == 0 { "rare" } else { "s" }, "x".repeat(n / 5));
+        world.run_as(
+            "wren",
+            "queue.step",
+            json!({"task": task, "fence": fence, "name": name, "occurrence": n, "result": result}),
+        );
+    }
+    let pages = |world: &World| {
+        Vec::from_iter(
+            (0..=21)
+                .map(|after| world.asked("queue.steps", json!({"task": task, "after": after, "limit": 3}))),
+        )
+    };
+    let running = pages(&world);
+    world.run_as("wren", "queue.finish", json!({"task": task, "fence": fence}));
+    assert_eq!((array(&running[17]["steps"]).len(), pages(&world)), (3, running));
+}

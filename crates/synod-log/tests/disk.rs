@@ -50,17 +50,20 @@ fn segments_double_up_to_their_limit() {
 }
 
 #[test]
-fn the_default_sizes_are_one_and_two_megabytes() {
+fn the_files_of_a_node_begin_small_and_double() {
     let dir = tempfile::tempdir().unwrap();
     let pool = Pool::start();
     let mut log = DiskLog::open(dir.path(), Options::with_pool(pool.clone())).unwrap();
-    assert_eq!(sizes(dir.path(), "segment").into_values().collect::<Vec<_>>(), [1 << 20]);
+    let all = |kind| sizes(dir.path(), kind).into_values().collect::<Vec<_>>();
+    assert_eq!([all("segment"), all("spare")], [[32 << 10]; 2]);
     // After the first quarter of a segment the pool prepares the next one.
-    put(&mut log, 600 << 10, Class::Normal).unwrap();
+    put(&mut log, 20 << 10, Class::Normal).unwrap();
     pool.settle();
-    assert!(sizes(dir.path(), "spare").into_values().any(|length| length == 2 << 20));
-    put(&mut log, 600 << 10, Class::Normal).unwrap();
-    assert_eq!(sizes(dir.path(), "segment").into_values().collect::<Vec<_>>(), [1 << 20, 2 << 20]);
+    assert!(all("spare").contains(&(64 << 10)));
+    put(&mut log, 20 << 10, Class::Normal).unwrap();
+    pool.settle();
+    assert_eq!(all("segment"), [32 << 10, 64 << 10]);
+    assert!(!all("spare").contains(&(32 << 10)), "the reserve has grown too");
 }
 
 #[test]

@@ -177,9 +177,12 @@ impl Handle {
         self.shared.news.index.subscribe()
     }
 
-    /// How many callers wait for [`news`](Self::news).
+    /// How many queries wait for events.
     pub fn readers(&self) -> usize {
-        self.shared.news.index.receiver_count()
+        crate::support::mutex::locked(&self.shared.news.watched)
+            .values()
+            .map(watch::Sender::receiver_count)
+            .sum()
     }
 
     /// The newest durable index at which the machine with this tag emitted an event since the node started.

@@ -12,10 +12,11 @@
 //! Nothing derived from an entry leaves before that entry is durable: no reply, answer, event or checkpoint.
 //!
 //! This module has the node, and names what other crates use of the engine.
-//! `config` has its settings, `spaces` opens and removes spaces, and `start` recovers one.
+//! `config` has its settings, `spaces` opens and removes spaces, `budget` tells how many it can afford, and `start` recovers one.
 //!
 //! A node does not decide anything (the fold does), does not retry a failed flush and speaks no protocol itself.
 
+mod budget;
 pub(crate) mod config;
 pub(crate) mod spaces;
 pub(crate) mod start;
@@ -45,7 +46,7 @@ pub use crate::store::home::{check_name, renew_token};
 pub use crate::store::replay::step;
 pub(crate) use crate::store::seal::Seal;
 pub use crate::store::{copy, event_log, logs};
-pub use crate::support::files::write_durably;
+pub use crate::support::files::{LOST_AND_FOUND, write_durably};
 pub use crate::support::random::dice;
 pub use config::Config;
 pub use config::FATAL;
@@ -60,8 +61,9 @@ use crate::space::queues::verifier::Verifier;
 use crate::space::upkeep::checkpointer;
 use crate::space::upkeep::checkpointer::Order;
 use crate::store::home::{DIRECTORY, Home};
+use crate::store::uptime::{TICK, Uptime};
 use crate::support::mutex::locked;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, mpsc};
@@ -69,6 +71,9 @@ use std::thread::JoinHandle;
 use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
+
+/// How many spaces are opened before a node answers, with [`Config::opens_late`].
+const AT_ONCE: usize = 16;
 
 /// A running node. Dropping it stops it, like [`Node::stop`].
 pub struct Node {
@@ -86,6 +91,13 @@ pub struct Node {
     spaces: Mutex<BTreeMap<String, Handle>>,
     /// Spaces that could not be opened, and why.
     not_served: Mutex<BTreeMap<String, Arc<StartError>>>,
+    /// Spaces that the start has left for later.
+    unopened: watch::Sender<BTreeSet<String>>,
+    /// How many files the process may open.
+    files: usize,
+    uptime: Arc<Uptime>,
+    /// Ends the thread of `uptime` when it is dropped.
+    _ticks: mpsc::Sender<()>,
     turns: spaces::Turns,
     /// The number of the next space in its loop.
     numbers: AtomicU32,
@@ -95,7 +107,7 @@ pub struct Node {
     /// Warnings that do not belong to a space.
     notices: Arc<Notices>,
     /// For tasks that serve each space.
-    spaces_changed: watch::Sender<()>,
+    spaces_changed: watch::Sender<u64>,
     /// During the start of the node: the spaces that are open already. They begin together, because leases would run out in the first ones while the node opens the others. `None` after the start.
     waiting: Mutex<Option<Vec<(LoopChannel, Message)>>>,
 }
@@ -106,10 +118,9 @@ impl Node {
     /// A space that cannot be opened does not stop the others from being served; if there is no other, it is an error.
     /// A fold version that this binary does not have is always an error, and no file is changed.
     pub fn open(config: Config) -> Result<Node, StartError> {
-        crate::store::versions::check(&config.data)?;
+        crate::store::versions::check(&config.data, AT_ONCE)?;
         let home = Home::open(&config.data)?;
-        // Each space has open files.
-        synod_host::raise_file_limit();
+        let files = synod_host::raise_file_limit();
         // What remains is tried again at the next start.
         let deleted = config.data.join(crate::store::home::DELETED);
         let _ = crate::support::files::wipe_all(&deleted);
@@ -138,10 +149,21 @@ impl Node {
             threads.push(spawn(&format!("loop-{nth}"), move || one.run(runtime))?);
             loops.push(channel);
         }
+        let uptime = Arc::new(Uptime::new(&config.data, config.source.clone()));
+        let ((_ticks, ended), ticking) = (mpsc::channel(), uptime.clone());
+        spawn("uptime", move || {
+            while ended.recv_timeout(TICK) == Err(mpsc::RecvTimeoutError::Timeout) {
+                ticking.tick(false);
+            }
+        })?;
         let node = Node {
+            unopened: watch::Sender::default(),
+            files,
+            uptime,
+            _ticks,
             cluster: Cluster::open(config.of_cluster(), steps)?,
             seal: Arc::new(Seal::new(&config.data)),
-            spaces_changed: watch::Sender::new(()),
+            spaces_changed: watch::Sender::new(0),
             home,
             config,
             started: Instant::now(),
@@ -181,6 +203,10 @@ impl Node {
         if let Some((_, token)) = node.cluster.as_ref().and_then(|cluster| cluster.facts().token.clone()) {
             node.set_token(&token).map_err(StartError::io("write", node.data().join("token")))?;
         }
+        if node.config.opens_late && !node.is_member() && names.len() > AT_ONCE {
+            names.sort_by_key(|name| *name != node.config.space);
+            node.unopened.send_replace(names.drain(AT_ONCE..).collect());
+        }
         let mut failed: Vec<_> = names
             .into_iter()
             .filter_map(|name| Some((node.open_space(&name, node.can_found()).err()?, name)))
@@ -195,10 +221,14 @@ impl Node {
             let own = waiting.extract_if(.., |(channel, _)| channel.to.same_channel(&first.to));
             first.send(Message::All(own.map(|it| it.1).collect()));
         }
-        if !failed.is_empty() && locked(&node.spaces).is_empty() {
+        let is_done = node.unopened.borrow().is_empty();
+        if !failed.is_empty() && locked(&node.spaces).is_empty() && is_done {
             return Err(failed.swap_remove(0).0);
         }
         locked(&node.not_served).extend(failed.into_iter().map(|(error, name)| (name, Arc::new(error))));
+        if is_done {
+            node.begin_uptime();
+        }
         Ok(node)
     }
 
@@ -260,13 +290,18 @@ impl Node {
         locked(&self.spaces).keys().filter(|name| *name != DIRECTORY).cloned().collect()
     }
 
-    /// Their handles, sorted by name.
+    /// Those of them that meet a condition.
+    pub(crate) fn spaces_that(&self, is_meant: impl Fn(&Handle) -> bool) -> Vec<String> {
+        locked(&self.spaces).iter().filter(|(_, it)| is_meant(it)).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// The handles of all, sorted by name.
     pub fn handles(&self) -> Vec<Handle> {
         locked(&self.spaces).values().filter(|it| it.space() != DIRECTORY).cloned().collect()
     }
 
-    /// Changes whenever a space is created or removed.
-    pub fn spaces_changed(&self) -> watch::Receiver<()> {
+    /// Counts the spaces that are created or removed.
+    pub fn spaces_changed(&self) -> watch::Receiver<u64> {
         self.spaces_changed.subscribe()
     }
 
@@ -426,6 +461,7 @@ impl Node {
         if let Some(cluster) = &self.cluster {
             cluster.stop();
         }
+        self.uptime.end();
         true
     }
 }

@@ -42,6 +42,7 @@ use crate::space::turn::lead::{Lead, WaitingQuery};
 use crate::space::turn::rush::Rush;
 use crate::space::upkeep::checkpointer::{Job, Made, Order};
 use crate::space::upkeep::redactor::Erasure;
+use crate::store::uptime::WORTH_NOTING_MS;
 use std::collections::VecDeque;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -71,9 +72,6 @@ const REST_MAX: Duration = Duration::from_secs(600);
 
 /// After this time between the start of a space and that of its loop, leases get another grace period.
 const SLOW_START: Duration = Duration::from_millis(500);
-
-/// A pause of at least this length is logged even if no deadline passed during it, because retention by age depends on it.
-const WORTH_NOTING_MS: u64 = 60_000;
 
 /// The results of a folded entry that is not released yet.
 struct Unreleased {
@@ -190,7 +188,7 @@ impl Space {
 
     /// The loop runs: the checkpointer gets the redactions and checkpoints that came up during the start.
     ///
-    /// A node answers only when all its spaces are open. If that took long, holders of leases get their grace period from now on.
+    /// The spaces of a start begin together. If that took long, holders of leases get their grace period from now on.
     pub fn opened(&mut self) -> Result<(), Fatal> {
         self.early.take().into_iter().flatten().for_each(|order| self.order(order));
         let away = self.shared.source.elapsed().saturating_sub(self.begun);

@@ -2,7 +2,7 @@
 //!
 //! - `home`: the data directory; `files`: those of one space; `logs`, `parts`, `seal`: its log, artefacts and key
 //! - `event_log`, `checkpoints`: what `replay` derives from the log; `history`: what the log recorded
-//! - `versions`: whether this binary can fold the logs
+//! - `versions`: whether this binary can fold the logs; `uptime`: when the node ran
 //! - `copy`: backups
 //! - `damage`: whether the files belong together, and continuing when they do not
 
@@ -18,4 +18,5 @@ pub(crate) mod parts;
 pub(crate) mod replay;
 pub(crate) mod room;
 pub(crate) mod seal;
+pub(crate) mod uptime;
 pub(crate) mod versions;

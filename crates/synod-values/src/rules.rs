@@ -167,4 +167,6 @@ since! { V0_4:
 since! { V0_5:
     /// Failures, cancels and retries follow the eight rules of replay, and a wait that can never end is refused.
     replays_by_rules,
+    /// The limits of a space for tasks and their memory refuse new work, and nothing that a running task records or spawns.
+    spares_running_tasks,
 }

@@ -40,6 +40,8 @@ fn every_part_reports_its_results_and_removes_its_files() {
                 "16 clients pushing tasks: event after the due time, p99",
             ],
         ));
+        expected.push(("spaces", &[]));
+        expected.push(("erasure", &[]));
         expected.push(("artefacts", &["put, parts in files", "get, through the log"]));
         expected
             .push(("fan-out", &["1 subscriber, full speed", "100 subscribers, 200 messages/s: lag, p99"]));

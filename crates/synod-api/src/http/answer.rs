@@ -120,6 +120,7 @@ impl Server {
             return Ok(response);
         }
         let route = route?;
+        self.await_spaces(&route, parts).await;
         if self.node.is_placed()
             && let Ok(token) = guard::token(&parts.headers)
         {
@@ -246,6 +247,20 @@ impl Server {
         }
     }
 
+    /// While the node still opens its spaces: opens that of a request first, or waits for all if it has none.
+    async fn await_spaces(&self, route: &Route<'_>, parts: &Parts) {
+        match (route, forward::space(route, parts)) {
+            (Route::Health | Route::Ready, _) => {}
+            (Route::Console(_), _) | (_, None) => self.node.all_open().await,
+            (_, Some(space)) if self.node.is_unopened(space) => {
+                let (node, space) = (self.node.clone(), space.to_owned());
+                blocking(move || drop(node.create(&space))).await;
+            }
+            (_, Some(space)) if self.node.handle(space).is_ok() => {}
+            _ => self.node.all_open().await,
+        }
+    }
+
     /// The hash of the request's token, which must be valid in some space.
     pub(crate) fn authenticate(&self, headers: &HeaderMap) -> Result<[u8; 32], No> {
         let token = guard::token(headers)?;
@@ -303,6 +318,7 @@ impl Server {
             Some(Ok(handle)) => Ok(handle),
             Some(Err(error @ StartError::Name(_))) => Err(invalid(error.to_string())),
             // Only the owner gets here, who may know the reason.
+            Some(Err(StartError::NoRoom(why))) => Err(Problem::of("exhausted", why)),
             Some(Err(error)) => {
                 Err(Problem::of("unavailable", format!("could not create the space: {error}")))
             }

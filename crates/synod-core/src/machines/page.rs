@@ -52,7 +52,7 @@ impl<'v> Pager<'v> {
     }
 
     /// The same, where `show` also returns the bytes of a row.
-    pub fn weigh<R: Copy, T>(
+    pub fn weigh<R: Clone, T>(
         mut self,
         rows: impl Iterator<Item = R>,
         mut show: impl FnMut(R) -> Option<(u64, T)>,
@@ -65,7 +65,7 @@ impl<'v> Pager<'v> {
                     page.rest = Some(row);
                     break;
                 }
-                _ => show(row),
+                _ => show(row.clone()),
             };
             match shown {
                 Some((bytes, _)) if full || !self.room.takes(bytes) => {

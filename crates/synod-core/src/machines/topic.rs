@@ -62,6 +62,7 @@ mod rows;
 mod vocabulary;
 mod why;
 
+pub use names::is_pattern;
 pub use vocabulary::*;
 
 use crate::codec::Wire;

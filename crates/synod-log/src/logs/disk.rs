@@ -26,8 +26,9 @@
 //! `walk` reads record by record · `recover` opening · `reader` reading back · `placement` where the next frame goes ·
 //! `spares` and `pool` files that are filled ahead · `viewer` reading next to the owner ·
 //! `rewrite` rewriting closed segments · `floor` the first segment that must exist ·
-//! `salvage` reading a damaged log · `options`.
+//! `salvage` reading a damaged log · `copied` checking a copy of a segment · `options`.
 
+mod copied;
 pub mod files;
 mod floor;
 mod frame;
@@ -57,6 +58,7 @@ use self::segment::Segment;
 use self::spares::Spares;
 use crate::{Adopted, Class, Delivered, Draft, Entry, Fault, Log, Position, Read, Rewriter, Waste};
 
+pub use self::copied::{Copied, Stretch};
 pub use self::options::Options;
 pub use self::pool::Pool;
 pub use self::recover::Recovery;
@@ -97,6 +99,8 @@ pub struct DiskLog {
     recovery: Recovery,
     /// The first segment that must exist, if a file names it.
     floor: Option<u64>,
+    /// Without one, the last segment is opened for each write.
+    seat: Option<pool::Seat>,
     /// The last field, so that the directory is unlocked after everything else is dropped.
     _lock: Box<dyn Send>,
 }
@@ -132,9 +136,11 @@ impl DiskLog {
             poison: None,
             recovery: Recovery { confirmed: true, ..Recovery::default() },
             floor: found.floor,
+            seat: None,
             _lock: lock,
         };
         log.start()?;
+        log.let_go();
         Ok(log)
     }
 
@@ -174,7 +180,7 @@ impl DiskLog {
     }
 
     fn create_first_segment(&mut self) -> Result<(), Fault> {
-        let bytes = self.options.segment_min;
+        let bytes = self.options.segment_first;
         let spare = match self.spares.take_largest(bytes).map_or_else(|| self.spares.make(bytes), Ok) {
             Ok(spare) => spare,
             Err(error) if error.kind() == std::io::ErrorKind::StorageFull => {
@@ -194,6 +200,26 @@ impl DiskLog {
     fn active_mut(&mut self) -> &mut Segment {
         let last = self.segments.len() - 1;
         &mut self.segments[last]
+    }
+
+    /// Keeps the last segment open from now on, if the pool has a seat for this log.
+    fn take_seat(&mut self) {
+        if self.seat.is_none()
+            && let Some(seat) = self.options.pool.seat()
+            && let Ok(file) = self.options.files.open(&self.active().path)
+        {
+            self.active_mut().file = file;
+            self.seat = Some(seat);
+        }
+    }
+
+    /// Closes the last segment, if the log shares a pool with others.
+    fn let_go(&mut self) {
+        if self.options.pool.is_running() {
+            let files = self.options.files.clone();
+            self.active_mut().close(&files);
+            (self.seat, self.reader) = (None, None);
+        }
     }
 
     fn payload_bytes(&self) -> usize {
@@ -217,6 +243,7 @@ impl DiskLog {
         if self.pending == 0 {
             return Ok(());
         }
+        self.take_seat();
         let last = self.segments.len() - 1;
         let segment = &mut self.segments[last];
         let header =
@@ -307,7 +334,7 @@ impl Log for DiskLog {
     }
 
     fn idle(&mut self) -> Result<(), Fault> {
-        self.guarded(Self::confirm)
+        self.guarded(Self::confirm).map(|()| self.let_go())
     }
 
     fn trim(&mut self, before: Position) -> Result<(), Fault> {

@@ -131,7 +131,7 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// A clock that continues from `last_ms`, the time of the newest entry; zero if there is none.
+    /// A clock that continues from `last_ms`, the last time at which the space was served; zero if there is none.
     pub fn new(last_ms: u64, source: &dyn Source) -> Clock {
         let wall = source.wall_ms();
         let is_believed = last_ms == 0 || wall.saturating_sub(last_ms) <= FAR_MS;

@@ -126,6 +126,8 @@ pub(crate) enum Trouble {
     Over,
     /// An error message; the work is tried again.
     Later(String),
+    /// The same for a damaged segment.
+    Damaged(String),
 }
 
 impl Trouble {
@@ -139,6 +141,7 @@ impl From<synod_log::Fault> for Trouble {
     fn from(fault: synod_log::Fault) -> Trouble {
         match fault {
             synod_log::Fault::Closed => Trouble::Over,
+            fault @ synod_log::Fault::Damaged { .. } => Trouble::Damaged(fault.to_string()),
             fault => Trouble::later(fault),
         }
     }
@@ -187,6 +190,9 @@ pub enum StartError {
     /// The space could not be opened when the node started.
     #[error("{0}")]
     NotServed(String),
+    /// The node cannot afford a new space.
+    #[error("{0}")]
+    NoRoom(String),
     /// Not a valid name for a space.
     #[error(
         "`{0}` is not a valid space name; use 1 to 64 of a-z, 0-9, `-`, `_` and `.`, starting with a letter or digit"
@@ -200,6 +206,7 @@ impl StartError {
         match self {
             StartError::Log { source: synod_log::Fault::Damaged { .. }, .. } => "its log is damaged",
             StartError::Fold { .. } => "its files do not belong together, or it cannot be folded",
+            StartError::NoRoom(_) => "the node has no room for another space",
             _ => "its files cannot be opened",
         }
     }

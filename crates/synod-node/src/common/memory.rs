@@ -24,6 +24,8 @@ use std::time::{Duration, Instant};
 const MIB: u64 = 1 << 20;
 /// Reserved for connections, requests in progress and the results of queries.
 const BUFFERS: u64 = 48 * MIB;
+/// What a space needs besides its state.
+const SPACE: u64 = 128 << 10;
 /// Memory needed for state, its copy and the encoded checkpoint, in halves of the state's size.
 const HALVES: u64 = 9;
 /// How often the memory in use is checked.
@@ -76,6 +78,8 @@ pub(crate) struct Memory {
     base: u64,
     /// The size of the state of all spaces, in bytes.
     states: Count,
+    /// The number of open spaces.
+    pub spaces: Count,
     looked: Mutex<Instant>,
     /// Nearly all memory is in use, for any reason.
     tight: AtomicBool,
@@ -109,6 +113,7 @@ impl Memory {
             allowed,
             base,
             states: Count::default(),
+            spaces: Count::default(),
             looked: Mutex::new(Instant::now()),
             tight: AtomicBool::new(false),
             copying: Mutex::default(),
@@ -120,9 +125,20 @@ impl Memory {
         (self.allowed.saturating_sub(self.base) / nth).max(least)
     }
 
+    /// The memory that the node needs without any state.
+    fn fixed(&self) -> u64 {
+        self.base + BUFFERS + self.spaces.get() * SPACE
+    }
+
+    /// Whether a further space would leave a fifth of the memory for work.
+    pub fn has_room_for_space(&self) -> bool {
+        let room = self.allowed.saturating_sub(self.base + BUFFERS);
+        self.needed().saturating_add(SPACE) <= self.allowed - room / 5 && !self.is_tight()
+    }
+
     /// The memory that the node needs with the current state.
     pub fn needed(&self) -> u64 {
-        (self.base + BUFFERS).saturating_add(self.states.get().saturating_mul(HALVES) / 2)
+        self.fixed().saturating_add(self.states.get().saturating_mul(HALVES) / 2)
     }
 
     /// The fault for commands that would store more, if there is no room.
@@ -136,7 +152,7 @@ impl Memory {
 
     /// By how many bytes the states may still grow, and how large they may be.
     pub fn room_for_state(&self) -> (u64, u64) {
-        let total = self.allowed.saturating_sub(self.base + BUFFERS) / HALVES * 2;
+        let total = self.allowed.saturating_sub(self.fixed()) / HALVES * 2;
         (total.saturating_sub(self.states.get()), total)
     }
 

@@ -93,6 +93,14 @@ impl Query {
         }
     }
 
+    /// The value of a field, if it is a text.
+    pub fn text(&self, name: &str) -> Option<String> {
+        match self.get(name)? {
+            Place::Text(text) => Some(text),
+            Place::Number(_) => None,
+        }
+    }
+
     /// Sets a field to a number.
     pub fn set_number(&mut self, name: &str, number: u64) {
         self.set(name, &Place::Number(number));

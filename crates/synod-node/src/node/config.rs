@@ -56,6 +56,8 @@ pub struct Config {
     pub remote: Option<Arc<dyn Remote>>,
     /// Makes the copy of a council's space an ordinary space. Default: such a copy is refused.
     pub dissolves: bool,
+    /// A single node opens only a few spaces at its start, and leaves the others to [`super::Node::open_rest`]. Default: no.
+    pub opens_late: bool,
     /// The source of time. Default: the system clock.
     pub source: Arc<dyn Source>,
     /// Called when the node cannot continue. Default: print the reason to standard error and exit with status 70.
@@ -86,6 +88,7 @@ impl Config {
             orderer: None,
             remote: None,
             dissolves: false,
+            opens_late: false,
             source: Arc::new(clock::System),
             on_fatal: Arc::new(|what| {
                 eprintln!("synod: fatal: {what}");

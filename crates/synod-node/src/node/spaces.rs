@@ -17,6 +17,7 @@ use crate::space::sequencer::quorum::Quorum;
 use crate::space::sequencer::{Alone, Sequencer};
 use crate::space::shared::Shared;
 use crate::space::upkeep::checkpointer::Order;
+use crate::store::copy::notes;
 use crate::store::home;
 use crate::store::home::{DIRECTORY, discard};
 use crate::support::mutex::locked;
@@ -63,7 +64,14 @@ impl Node {
 
     /// An existing space.
     pub fn handle(&self, space: &str) -> Result<Handle, Fault> {
-        let found = locked(&self.spaces).get(space).cloned();
+        let find = || locked(&self.spaces).get(space).cloned();
+        let found = match find() {
+            None if self.is_unopened(space) => {
+                return Err(Fault::Unavailable(format!("the node is still opening space `{space}`; retry")));
+            }
+            // It may have been opened just now.
+            found => found.or_else(find),
+        };
         found.ok_or_else(|| match locked(&self.not_served).get(space) {
             Some(error) => Fault::Unavailable(Self::not_served_message(space, error)),
             None if self.cluster.as_ref().is_some_and(|cluster| cluster.lists(space)) => Fault::Unavailable(
@@ -71,6 +79,26 @@ impl Node {
             ),
             None => self.lacks(space).map_or_else(|| Fault::NoSpace(space.to_owned()), Fault::Unavailable),
         })
+    }
+
+    /// Whether the start has left this space for later. [`Node::create`] opens it.
+    pub fn is_unopened(&self, space: &str) -> bool {
+        self.unopened.borrow().contains(space)
+    }
+
+    /// Resolves when no such space is left. Until then, lists of spaces and searches for a token are incomplete.
+    pub async fn all_open(&self) {
+        let _ = self.unopened.subscribe().wait_for(BTreeSet::is_empty).await;
+    }
+
+    /// Opens these spaces one by one, while `goes_on`. Blocks.
+    pub fn open_rest(&self, goes_on: impl Fn() -> bool) {
+        let next = || self.unopened.borrow().first().cloned().filter(|_| goes_on());
+        std::iter::from_fn(next).for_each(|name| drop(self.open_space(&name, true)));
+    }
+
+    pub(super) fn begin_uptime(&self) {
+        self.uptime.begin(self.handles().iter().map(|it| it.shared.numbers.time.get()).max().unwrap_or(0));
     }
 
     /// Says that this member of a cluster has lost the files of a space, if it has.
@@ -107,13 +135,44 @@ impl Node {
         if let Some(why) = failed.or_else(|| self.lacks(name)) {
             return Err(StartError::NotServed(why));
         }
-        let handle = match &self.config.remote {
-            Some(remote) => self.open_proxy(name, remote.clone())?,
-            None => self.open_log(name, founder)?,
+        let opened = match &self.config.remote {
+            Some(remote) => self.open_proxy(name, remote.clone()),
+            None if self.home.space(name).exists() => self.open_log(name, founder),
+            None => self.make_space(name, founder),
         };
-        locked(&self.spaces).insert(name.to_owned(), handle.clone());
-        self.spaces_changed.send_replace(());
-        Ok(handle)
+        let opened = match opened {
+            Ok(handle) => {
+                locked(&self.spaces).insert(name.to_owned(), handle.clone());
+                self.memory.spaces.add(1);
+                Ok(handle)
+            }
+            Err(error) if self.is_unopened(name) => {
+                let why = error.to_string();
+                locked(&self.not_served).insert(name.to_owned(), Arc::new(error));
+                Err(StartError::NotServed(why))
+            }
+            Err(error) => return Err(error),
+        };
+        self.spaces_changed.send_modify(|count| *count += 1);
+        if self.unopened.send_if_modified(|left| left.remove(name) && left.is_empty()) {
+            self.begin_uptime();
+        }
+        opened
+    }
+
+    /// Makes a space whole, or leaves nothing of it.
+    fn make_space(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
+        if name != DIRECTORY {
+            self.check_budget()?;
+        }
+        let mark = notes::mark_of(name);
+        notes::set_deleted(self.data(), &mark, false).map_err(StartError::io("write in", self.data()))?;
+        // The journal of a member may have a vote already.
+        self.open_log(name, founder).inspect_err(|_| {
+            if !self.is_member() {
+                let _ = std::fs::remove_dir_all(self.home.space(name));
+            }
+        })
     }
 
     fn open_log(&self, name: &str, founder: bool) -> Result<Handle, StartError> {
@@ -121,6 +180,7 @@ impl Node {
         let channel =
             LoopChannel { to: self.loops[number as usize % self.loops.len()].clone(), space: number };
         let dir = self.home.space(name);
+        home::protect(&dir).map_err(StartError::io("protect", &dir))?;
         let opening = Opening {
             config: &self.config,
             name,
@@ -133,6 +193,8 @@ impl Node {
             payload_readers: self.payload_readers.clone(),
             verifier: self.verifier.clone(),
             memory: self.memory.clone(),
+            // The members of a council agree on the time.
+            uptime: Some(self.uptime.clone()).filter(|_| self.config.sequencer.is_none()),
             cluster: self.cluster.clone().filter(|_| !self.config.parts_in_log),
         };
         let (space, restart) = opening.open(|log| self.sequencer(name, &dir, founder, &channel, log))?;
@@ -209,8 +271,15 @@ impl Node {
 
     /// Closes a space on this node and overwrites its files. Blocks. Its waiting requests and streams end.
     pub fn remove_space(&self, name: &str) -> io::Result<()> {
+        let id = self.handle(name).ok().and_then(|handle| handle.shared.id.get().map(|id| id.to_string()));
+        let note = || notes::set_deleted(self.data(), id.as_ref().unwrap_or(&notes::mark_of(name)), true);
+        // Backups follow this note. A full disk may have room for it only afterwards.
+        let is_noted = self.is_member() || note().is_ok();
         self.close_space(name, || {
             discard(self.data(), name)?;
+            if !is_noted {
+                note()?;
+            }
             self.cluster.iter().try_for_each(|cluster| cluster.forget(name))
         })
     }
@@ -233,6 +302,7 @@ impl Node {
             shared.queues.stopping.store(true, Relaxed);
             // Waiting readers have to go on elsewhere.
             shared.news.index.send_modify(|_| {});
+            shared.news.wake_all(u64::MAX);
         }
         let journal = self.cluster.as_ref().map(|cluster| cluster.end_group(name)).transpose()?;
         if let Some(Handle { channel, shared, .. }) = handle {
@@ -242,6 +312,7 @@ impl Node {
             *locked(&shared.files.is_deleted) = true;
             drop(self.checkpointer.send(Order::Forget(name.to_owned())));
             shared.weight.set(&shared.memory, 0);
+            self.memory.spaces.sub(1);
         }
         if let Some((cluster, journal)) = self.cluster.as_ref().zip(journal) {
             cluster.close_journal(journal)?;
@@ -249,7 +320,7 @@ impl Node {
         then()?;
         locked(&self.not_served).remove(name);
         locked(&self.restarts).retain(|restart| restart.space != name);
-        self.spaces_changed.send_replace(());
+        self.spaces_changed.send_modify(|count| *count += 1);
         Ok(())
     }
 }

@@ -45,6 +45,7 @@ pub(crate) struct Opening<'a> {
     pub payload_readers: PayloadReaders,
     pub verifier: Verifier,
     pub memory: Arc<Memory>,
+    pub uptime: Option<Arc<crate::store::uptime::Uptime>>,
     pub cluster: Option<Arc<Cluster>>,
 }
 
@@ -107,7 +108,7 @@ impl Opening<'_> {
             Shared::new(name, dir, logs, source, limits, request_max, self.payload_readers.clone());
         (shared.files.seal, shared.push_to_private) = (self.seal.clone(), config.push_to_private);
         (shared.queues.verifier, shared.memory) = (self.verifier.clone(), self.memory.clone());
-        shared.cluster = self.cluster.clone();
+        (shared.cluster, shared.uptime) = (self.cluster.clone(), self.uptime.clone());
         let Opened { replica, base, tail, referred, erasures } = Replica::open(&Arc::new(shared), &mut *log)?;
         if replica.fold.council().is_some() && config.sequencer.is_none() && !config.dissolves {
             let what = "a council keeps this space; start the node in the directory that has `council.json`";

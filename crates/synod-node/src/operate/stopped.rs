@@ -6,7 +6,7 @@ use crate::node::config::Config;
 use crate::space::upkeep::redactor::begun;
 use crate::store::copy::files::Listed;
 use crate::store::copy::look::{Look, look};
-use crate::store::copy::{List, Source, files, now};
+use crate::store::copy::{Left, List, Source, files, now};
 use crate::store::home;
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -48,7 +48,14 @@ impl Stopped {
         let (mut list, mut logs) = (List { taken: now(), ..List::default() }, Vec::new());
         for name in home::names(&data.join("spaces"))? {
             let dir = data.join("spaces").join(&name);
-            let Look { log, at, redacts, parts } = look(&name, &dir)?;
+            let Look { log, at, redacts, parts } = match look(&name, &dir) {
+                Ok(look) => look,
+                Err(error) => {
+                    list.failed
+                        .push(Left { space: name, why: format!("{error}; check it with: synod doctor") });
+                    continue;
+                }
+            };
             let begun = begun(&dir).map_err(StartError::io("read", &dir))?;
             if !begun.is_empty() || redacts && !is_settled {
                 return Ok(None);
@@ -60,6 +67,7 @@ impl Stopped {
             list.unconfirmed.extend(data.join("cluster.json").exists().then_some(name));
             logs.push(log);
         }
+        list.deleted = crate::operate::backup::deleted(data).map_err(StartError::io("read", data))?;
         list.files.extend(files::of_node(data).map_err(StartError::io("list", data))?);
         Ok(Some(Stopped { data: data.to_owned(), list, _logs: logs, _lock: lock }))
     }
@@ -93,7 +101,7 @@ fn finish(data: &Path) -> Result<(), StartError> {
     let since = Instant::now();
     // The loops list files only after they have taken up the redactions.
     let redacts = |space: &String| {
-        crate::operate::backup::list(&node, Some(space), false).is_ok_and(|list| list.redacting > 0)
+        crate::operate::backup::list(&node, Some(space), false, None).is_ok_and(|list| list.redacting > 0)
     };
     while node.spaces().iter().any(redacts) && since.elapsed() < PATIENCE {
         std::thread::sleep(Duration::from_millis(20));

@@ -89,7 +89,7 @@ impl Logged {
         match result.await.unwrap_or(Err(Trouble::Over)) {
             Ok(()) => drop(self.parts.drain(..=last)),
             Err(Trouble::Over) => {}
-            Err(Trouble::Later(why)) => return Err(why),
+            Err(Trouble::Later(why) | Trouble::Damaged(why)) => return Err(why),
         }
         Ok(())
     }

@@ -1,27 +1,34 @@
-//! Queries that wait: repeated after events of their machine until the answer is not empty.
+//! Queries that wait: repeated after events about their subject until the answer is not empty.
 //!
 //! ```text
-//!   ask ─▶ "waiting": true ─▶ its machine emits a durable event ─▶ ask again ─▶ … ─▶ an answer, or the time is up
+//!   ask ─▶ "waiting": true ─▶ a durable event about its subject ─▶ ask again ─▶ … ─▶ an answer, or the time is up
 //! ```
 //!
+//! The subject of a query is its one topic or journal, or else all that its machine has.
 //! The wait is stored neither in the log nor in state: readers of a topic or journal keep their own cursors.
-//! On a busy node one repetition covers many entries, so that a hundred readers at the end of a quiet topic cost little.
+//! On a busy node one repetition covers many entries.
 
 use super::page;
 use crate::common::fault::AskError;
 use crate::common::query::{Place, Query};
 use crate::common::request::Answer;
 use crate::handle::Handle;
+use crate::space::shared::Shared;
+use crate::space::shared::news::{Subject, names_a_thing};
+use crate::support::mutex::locked;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 use synod_core::catalogue::Spec;
 use synod_core::ids::Index;
+use synod_core::machines::topic::is_pattern;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// The minimum delay between two repetitions.
 pub const PAUSE: Duration = Duration::from_millis(3);
 
-/// Each waiting reader beyond this number adds [`EACH`] to the delay of all, so that together they repeat about 10,000 queries per second at most.
+/// Each reader of a subject beyond this number adds [`EACH`] to the delay of all, so that together they repeat about 10,000 queries per second at most.
 const CROWD: usize = 200;
 const EACH: Duration = Duration::from_micros(100);
 
@@ -38,10 +45,9 @@ pub(super) async fn ask(
         return page::ask(handle, principal, query, spec, min_index).await;
     };
     let until = Instant::now() + Duration::from_millis(wait_ms);
-    let mut news = handle.news();
+    let mut watch = Watch::new(handle, &query);
     let mut again = false;
     loop {
-        news.mark_unchanged();
         let answer = page::ask(handle, principal, query.bytes(), spec, min_index).await?;
         if !answer.waiting || Instant::now() >= until {
             return Ok(answer);
@@ -53,7 +59,7 @@ pub(super) async fn ask(
         {
             query.continue_at(&next);
         }
-        match timeout_at(until, wait_for_event(handle, &mut news, spec, answer.index)).await {
+        match timeout_at(until, watch.after(answer.index)).await {
             Ok(true) => {}
             // The node is stopping, so nothing more will come: return the answer.
             Ok(false) => return Ok(answer),
@@ -66,24 +72,49 @@ pub(super) async fn ask(
     }
 }
 
-/// Waits until the machine of a query has emitted an event after an index, or rights may have changed. False if the space has left this node.
-pub async fn wait_for_event(
-    handle: &Handle,
-    news: &mut watch::Receiver<u64>,
-    spec: &'static Spec,
-    since: Index,
-) -> bool {
-    loop {
-        if let crowd @ 1.. = handle.readers().saturating_sub(CROWD) {
+/// Watches the subject of a query. Make it before the query is sent.
+pub struct Watch {
+    shared: Arc<Shared>,
+    subject: Subject,
+    news: watch::Receiver<u64>,
+}
+
+impl Watch {
+    /// Begins to watch.
+    pub fn new(handle: &Handle, query: &Query) -> Watch {
+        let (spec, shared) = (query.spec(), handle.shared.clone());
+        let name = query
+            .text(spec.machine)
+            .filter(|name| names_a_thing(spec.machine, spec.fields) && !is_pattern(name));
+        let subject = (spec.machine_tag, name.unwrap_or_default());
+        let mut watched = locked(&shared.news.watched);
+        let newest =
+            || watch::Sender::new(handle.announced(spec.machine_tag).max(handle.rights_announced()).0);
+        let news = watched.entry(subject.clone()).or_insert_with(newest).subscribe();
+        drop(watched);
+        Watch { shared, subject, news }
+    }
+
+    /// Waits for an event after an index, or a change of rights. False if the space has left this node.
+    pub async fn after(&mut self, since: Index) -> bool {
+        let is_closed = || self.shared.files.is_closed.load(SeqCst);
+        let _ = self.news.wait_for(|newest| *newest > since.0 || is_closed()).await;
+        let readers =
+            locked(&self.shared.news.watched).get(&self.subject).map_or(0, |it| it.receiver_count());
+        if let crowd @ 1.. = readers.saturating_sub(CROWD) {
             sleep(EACH * crowd as u32).await;
         }
-        if handle.announced(spec.machine_tag).max(handle.rights_announced()) > since {
-            return true;
-        }
-        if handle.shared.files.is_closed.load(std::sync::atomic::Ordering::SeqCst)
-            || news.changed().await.is_err()
-        {
-            return false;
+        !is_closed()
+    }
+}
+
+impl Drop for Watch {
+    fn drop(&mut self) {
+        let mut watched = locked(&self.shared.news.watched);
+        // Under the lock, so that the last of two sees that it is the last.
+        self.news = watch::channel(0).1;
+        if watched.get(&self.subject).is_some_and(watch::Sender::is_closed) {
+            watched.remove(&self.subject);
         }
     }
 }

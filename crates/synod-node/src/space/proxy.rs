@@ -125,6 +125,7 @@ pub(crate) fn start(
 fn reach(shared: &Shared, index: u64) {
     shared.numbers.index.at_least(index);
     shared.news.announced.iter().for_each(|announced| announced.at_least(index));
+    shared.news.wake_all(index);
     shared.news.index.send_if_modified(|newest| index > std::mem::replace(newest, index.max(*newest)));
 }
 

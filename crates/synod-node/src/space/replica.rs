@@ -19,6 +19,7 @@ use crate::store::checkpoints::SavedCheckpoint;
 use crate::store::damage::consistency;
 use crate::store::history::points::Points;
 use crate::store::replay::step;
+use crate::store::uptime::{Ran, WORTH_NOTING_MS};
 use crate::store::{checkpoints, event_log};
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -38,6 +39,8 @@ pub(crate) struct Folded {
     pub requests: u64,
     /// The machines that emitted events, one bit per tag.
     pub machines: u32,
+    /// What its events are about, as far as queries wait for that.
+    pub subjects: Vec<super::shared::news::Subject>,
     /// Rights or settings may have changed.
     pub rights: bool,
     /// A checkpoint is due at this entry.
@@ -141,6 +144,7 @@ impl Replica {
             last,
             requests,
             machines: effects.machines,
+            subjects: self.shared.news.subjects(effects),
             rights: effects.changes_rights(),
             marked: effects.is_marked(),
             erased: effects.erased().into_iter().map(Erasure::new).collect(),
@@ -168,8 +172,22 @@ impl Replica {
         match heard {
             // The last leader kept the time; the system clock of this machine may differ.
             Some(heard) => Clock::taken_over(last, heard, source),
-            None => Clock::new(last, source),
+            None => Clock::new(last.max(self.ran().map_or(0, |ran| ran.until.min(source.wall_ms()))), source),
         }
+    }
+
+    fn ran(&self) -> Option<Ran> {
+        self.shared.uptime.as_ref()?.before
+    }
+
+    /// How long no node has served the space before `now`, if that is much less than the time since its last entry.
+    pub fn away(&self, heard: Option<(u64, Duration)>, now: u64) -> Option<u64> {
+        let was = self.fold.time().0;
+        let ran = match heard {
+            Some((time, _)) => time.min(now).saturating_sub(was),
+            None => self.ran()?.between(was, now),
+        };
+        (ran >= WORTH_NOTING_MS).then(|| now - was - ran)
     }
 
     /// Formats the reason why the process must end.

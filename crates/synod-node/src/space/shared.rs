@@ -56,6 +56,7 @@ pub(crate) struct Shared {
     /// The memory accounting of the node, and the share of this space.
     pub memory: Arc<Memory>,
     pub weight: Weight,
+    pub uptime: Option<Arc<crate::store::uptime::Uptime>>,
     pub callers: callers::Callers,
     /// Answers leave before the log is flushed, because a majority has the entries.
     pub flushes_late: AtomicBool,
@@ -94,6 +95,7 @@ impl Shared {
             id: OnceLock::new(),
             memory: Arc::default(),
             weight: Weight::default(),
+            uptime: None,
             callers: Default::default(),
             flushes_late: AtomicBool::new(false),
         }

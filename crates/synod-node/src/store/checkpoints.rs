@@ -93,6 +93,13 @@ fn look(path: &Path) -> io::Result<Option<SavedCheckpoint>> {
     Ok(SavedCheckpoint::decode(&head, file.metadata()?.len()))
 }
 
+/// Whether the content of a checkpoint file matches its checksums.
+pub(crate) fn is_whole(bytes: &[u8]) -> bool {
+    bytes.split_first_chunk().is_some_and(|(head, body)| {
+        SavedCheckpoint::decode(head, 0).is_some() && synod_core::checkpoint::verified(body).is_ok()
+    })
+}
+
 /// Loads a checkpoint, or returns why it is invalid.
 pub(crate) fn load(dir: &Path, saved: &SavedCheckpoint) -> Result<Fold, String> {
     let path = path_of(dir, saved.index);

@@ -53,6 +53,17 @@ pub(crate) fn files(dir: &Path) -> io::Result<Vec<u64>> {
     Ok(found)
 }
 
+/// The length of the valid beginning of a file's content.
+pub(crate) fn valid_len(bytes: &[u8]) -> u64 {
+    let (mut end, mut rest) = (START, bytes.get(START as usize..).unwrap_or_default());
+    while let Some(own) = frame::span(rest).and_then(|span| rest.split_off(..span))
+        && Frame::check(own.to_vec()).is_some()
+    {
+        end += own.len() as u64;
+    }
+    if bytes.starts_with(MAGIC) { end } else { 0 }
+}
+
 /// The newest entry: its log position, last index and time. Changes nothing.
 pub(crate) fn newest(dir: &Path) -> io::Result<Option<(u64, u64, u64)>> {
     for first in crate::support::files::found(files(dir))?.unwrap_or_default().into_iter().rev() {

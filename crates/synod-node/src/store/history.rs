@@ -15,12 +15,13 @@
 //!
 //! Nothing here runs on a loop: a few threads per node, the payload readers, complete answers and send them.
 //! They take turns between answers, so a query with many scattered payloads delays only its own caller.
-//! Modules: `points`, `reader`, `retained` (what outlasts a trim), `ahead` (checks of numbers that the space never returned).
+//! Modules: `points`, `reader`, `retained` (what outlasts a trim), `strays` (copies of payloads), `ahead` (checks of numbers that the space never returned).
 
 mod ahead;
 pub(crate) mod points;
 mod reader;
 pub mod retained;
+pub(crate) mod strays;
 
 pub(crate) use ahead::check_place;
 pub(crate) use points::{MAGIC, Points, append};
@@ -39,8 +40,11 @@ use synod_core::history::{Recorded, Succession};
 use synod_core::ids::Index;
 use synod_core::json::{Hole, fill};
 
-/// Maximum number of idle readers to keep. Each remembers its place in the log.
-const IDLE_MAX: usize = 4;
+/// Maximum number of idle readers in the process. Each has an open file, and remembers its place in a log.
+const IDLE_MAX: usize = 16;
+/// Those readers with their eras, the longest idle first.
+static IDLE: Mutex<Vec<(u64, Reader)>> = Mutex::new(Vec::new());
+static ERAS: AtomicU64 = AtomicU64::new(0);
 
 /// A space's history. See the [module](self).
 pub(crate) struct History {
@@ -48,9 +52,8 @@ pub(crate) struct History {
     dir: PathBuf,
     pub retained: Retained,
     points: Mutex<Points>,
-    idle: Mutex<Vec<Reader>>,
-    /// How often the log was trimmed: an older reader may remember removed entries.
-    trims: AtomicU64,
+    /// Stands for this log since its last trim: an older reader may remember removed entries.
+    era: AtomicU64,
     /// Payloads redacted since the node started, by index: their ordinals, or all if the list is empty. The log may still contain them.
     hidden: Mutex<BTreeMap<u64, Vec<u32>>>,
 }
@@ -63,8 +66,7 @@ impl History {
             dir: dir.to_owned(),
             retained: Retained::new(dir.parent().unwrap_or(dir)),
             points: Mutex::default(),
-            idle: Mutex::default(),
-            trims: AtomicU64::new(0),
+            era: AtomicU64::new(ERAS.fetch_add(1, SeqCst)),
             hidden: Mutex::default(),
         }
     }
@@ -102,9 +104,13 @@ impl History {
 
     /// Forgets everything before a position, because the log was trimmed.
     pub fn trim(&self, position: u64) {
-        self.trims.fetch_add(1, SeqCst);
-        locked(&self.idle).clear();
+        self.drop_readers();
         locked(&self.points).trim(position);
+    }
+
+    fn drop_readers(&self) {
+        let old = self.era.swap(ERAS.fetch_add(1, SeqCst), SeqCst);
+        locked(&IDLE).retain(|(era, _)| *era != old);
     }
 
     /// Keeps only as many points among these positions as so many bytes need.
@@ -158,7 +164,7 @@ impl History {
 
     /// Reads the request at an index, as the log recorded it; `None` if it is no longer kept. Blocks and reads from disk.
     pub fn look<T>(&self, index: Index, look: impl FnOnce(&Recorded<'_>) -> T) -> Result<Option<T>, Fault> {
-        self.look_at(index, |placed| self.visible(placed), look)
+        self.look_at(index, |placed| self.visible(placed), look).map_err(unreadable)
     }
 
     /// Like [`History::look`], including payloads that are hidden but not erased yet.
@@ -166,7 +172,7 @@ impl History {
         &self,
         index: Index,
         look: impl FnOnce(&Recorded<'_>) -> T,
-    ) -> Result<Option<T>, Fault> {
+    ) -> Result<Option<T>, synod_log::Fault> {
         self.look_at(index, |_| None, look)
     }
 
@@ -181,6 +187,12 @@ impl History {
         Ok(near.map_or(0, |(_, position)| position))
     }
 
+    /// The positions among which the entry with an index lies.
+    pub fn around(&self, index: Index) -> Result<std::ops::Range<u64>, Fault> {
+        let first = self.before(index)?;
+        Ok(first..locked(&self.points).after(index.0).map_or(u64::MAX, |(_, position)| position))
+    }
+
     /// The next index at a position, and the state of the writers' sequence there; `None` if unknown. Blocks and reads from disk.
     pub fn place(&self, position: u64) -> Result<Option<(u64, Succession)>, Fault> {
         self.with_reader(|reader| reader.place(position, &self.points))
@@ -191,8 +203,8 @@ impl History {
         index: Index,
         visible: impl FnOnce(&Placed) -> Option<Vec<u8>>,
         look: impl FnOnce(&Recorded<'_>) -> T,
-    ) -> Result<Option<T>, Fault> {
-        self.with_reader(|reader| {
+    ) -> Result<Option<T>, synod_log::Fault> {
+        self.try_reader(|reader| {
             let Some(placed) = reader.find_anywhere(index.0, &self.points, &self.retained)? else {
                 return Ok(None);
             };
@@ -207,19 +219,36 @@ impl History {
         &self,
         read: impl FnOnce(&mut Reader) -> Result<T, synod_log::Fault>,
     ) -> Result<T, Fault> {
-        let trims = self.trims.load(SeqCst);
-        let idle = locked(&self.idle).pop();
-        let mut reader = match idle {
-            Some(reader) => reader,
-            None => Reader::new(self.logs.view(&self.dir).map_err(unreadable)?),
+        self.try_reader(read).map_err(unreadable)
+    }
+
+    fn try_reader<T>(
+        &self,
+        read: impl FnOnce(&mut Reader) -> Result<T, synod_log::Fault>,
+    ) -> Result<T, synod_log::Fault> {
+        let (era, mut idle) = (self.era.load(SeqCst), locked(&IDLE));
+        let own = idle.iter().rposition(|it| it.0 == era).map(|at| idle.remove(at));
+        drop(idle);
+        let mut reader = match own {
+            Some((_, reader)) => reader,
+            None => Reader::new(self.logs.view(&self.dir)?),
         };
-        let read = read(&mut reader).map_err(unreadable)?;
+        let read = read(&mut reader)?;
         // A reader is reused unless it returned a fault, or the log was trimmed in between.
-        let mut idle = locked(&self.idle);
-        if idle.len() < IDLE_MAX && self.trims.load(SeqCst) == trims {
-            idle.push(reader);
+        let mut idle = locked(&IDLE);
+        if self.era.load(SeqCst) == era {
+            idle.push((era, reader));
+        }
+        if idle.len() > IDLE_MAX {
+            idle.remove(0);
         }
         Ok(read)
+    }
+}
+
+impl Drop for History {
+    fn drop(&mut self) {
+        self.drop_readers();
     }
 }
 

@@ -6,6 +6,7 @@
 //!   DATA/token.next   replaces it at the next start
 //!   DATA/seal.key     the key that seals secrets, mode 0600; created with the first secret
 //!   DATA/node.json    the address of the running node
+//!   DATA/uptime       when the node ran
 //!   DATA/spaces/NAME/{log,trail,checkpoints,parts}/
 //!   DATA/deleted/     deleted spaces, until their files are overwritten
 //! ```
@@ -53,7 +54,6 @@ impl Home {
         let lock = lock(dir)?;
         fs::set_permissions(&spaces, Permissions::from_mode(0o700))
             .map_err(StartError::io("protect", &spaces))?;
-        protect(&spaces).map_err(StartError::io("protect", &spaces))?;
         let token = token(dir)?;
         // In a repository the token must not be committed. If this file cannot be written, the directory is used anyway.
         let ignore = OpenOptions::new().write(true).create_new(true).mode(0o600).open(dir.join(".gitignore"));
@@ -127,23 +127,14 @@ impl Home {
     }
 }
 
-/// Removes the permissions of other users from everything in a directory.
-fn protect(dir: &Path) -> io::Result<()> {
-    for entry in fs::read_dir(dir)? {
-        let entry = entry?;
-        let about = entry.metadata()?;
-        let mode = if about.is_dir() { 0o700 } else { 0o600 };
-        if about.is_symlink() {
-            continue;
-        }
-        if about.permissions().mode() & 0o777 != mode {
-            fs::set_permissions(entry.path(), Permissions::from_mode(mode))?;
-        }
-        if about.is_dir() {
-            protect(&entry.path())?;
-        }
+/// Removes the permissions of other users from a file, or from a directory and everything in it.
+pub(crate) fn protect(path: &Path) -> io::Result<()> {
+    let Some(about) = found(path.symlink_metadata())?.filter(|it| !it.is_symlink()) else { return Ok(()) };
+    let mode = if about.is_dir() { 0o700 } else { 0o600 };
+    if about.permissions().mode() & 0o777 != mode {
+        fs::set_permissions(path, Permissions::from_mode(mode))?;
     }
-    Ok(())
+    if about.is_dir() { fs::read_dir(path)?.try_for_each(|entry| protect(&entry?.path())) } else { Ok(()) }
 }
 
 /// The names of the spaces in a directory, sorted.

@@ -3,19 +3,23 @@
 //! The binary that wrote them can then still open the directory, with all its spaces.
 
 use crate::common::fault::StartError;
+use crate::store::uptime::Ran;
 use crate::store::{checkpoints, home};
 use std::path::Path;
-use synod_core::fold::{Stop, read_entry};
+use synod_core::fold::{FOLD_VERSION, Stop, read_entry};
 use synod_log::logs::disk::Viewer;
 use synod_log::{Position, Read};
 
 /// Bytes of the log read at once.
 const CHUNK: usize = 4 << 20;
 
-/// Checks all spaces of a data directory.
-pub(crate) fn check(data: &Path) -> Result<(), StartError> {
+/// Checks the spaces of a data directory: only the `first` ones, if its last node had this fold version.
+pub(crate) fn check(data: &Path, first: usize) -> Result<(), StartError> {
     let spaces = data.join("spaces");
-    for space in home::names(&spaces).unwrap_or_default() {
+    let is_known = Ran::read(data).is_some_and(|ran| ran.fold_version == u64::from(FOLD_VERSION));
+    for space in
+        home::names(&spaces).unwrap_or_default().into_iter().take(if is_known { first } else { usize::MAX })
+    {
         if let Some(stop) = first_stop(&spaces.join(&space)) {
             return Err(StartError::Fold { space, what: stop.to_string() });
         }

@@ -6,6 +6,9 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use synod_log::logs::disk::files::{Files, Os};
 
+/// The folder that a new file system has at its root.
+pub const LOST_AND_FOUND: &str = "lost+found";
+
 /// Turns the error `NotFound` into `None`.
 pub fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {

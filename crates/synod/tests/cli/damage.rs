@@ -186,7 +186,12 @@ fn one_damaged_space_leaves_the_others_served() {
     assert!(status.out.contains("`default` is not served"), "{status:?}");
     let copy = tempfile::tempdir().unwrap();
     let refused = house.run(&["backup", copy.path().to_str().unwrap()]);
-    assert!(refused.exit != 0 && refused.err.contains("`default` is not served"), "{refused:?}");
+    assert!(refused.exit == 5 && refused.err.contains("`default` is not served"), "{refused:?}");
+    let mut other = House::empty();
+    let restored = other.run(&["restore", copy.path().to_str().unwrap()]);
+    assert!(restored.exit == 5 && restored.err.contains("lacks `default`"), "{restored:?}");
+    other.start();
+    assert_eq!(other.ask("kv get here --space other")["value"], 1, "a damaged space stops no other");
     let examined = house.run(&["doctor"]);
     assert!(examined.exit == 5 && examined.out.contains("synod repair log"), "{examined:?}");
     // The node does not serve it, so it can be repaired while the other spaces run.

@@ -217,6 +217,7 @@ fn metrics_count_tasks_and_money_for_who_may_read_them() {
     let task = house.json(&["queue", "claim", "q", "--as", "heron"])["tasks"][0].clone();
     let (task, fence) = (task["task"].to_string(), task["fence"].to_string());
     house.json(&["queue", "fail", &task, &fence, "--fatal", "--usage", r#"{"cost":7}"#, "--as", "heron"]);
+    house.json(&["backup", tempfile::tempdir().unwrap().path().to_str().unwrap()]);
     let url = format!("{}/metrics", house.url());
     let token = std::fs::read_to_string(house.path().join("token")).unwrap();
     let get = |more: &[&str]| {

@@ -9,8 +9,12 @@ use std::process::{Command, Stdio};
 const LIMIT_KIB: u64 = 128 << 10;
 
 fn start(house: &House) -> Running {
+    start_under(house, &format!("-d {LIMIT_KIB}"))
+}
+
+fn start_under(house: &House, limit: &str) -> Running {
     let _ = std::fs::remove_file(house.path().join("node.json"));
-    let serve = format!("ulimit -d {LIMIT_KIB} && exec \"$0\" serve --http :0");
+    let serve = format!("ulimit {limit} && exec \"$0\" serve --http :0");
     let mut command = Command::new("sh");
     command.args(["-c", &serve, SYNOD]).env("SYNOD_DATA", house.path());
     let node = Running(command.stdout(Stdio::null()).spawn().unwrap());
@@ -67,4 +71,18 @@ fn past_its_memory_a_node_refuses_and_keeps_what_it_took() {
     }
     until("there is room again", || push().exit == 0);
     assert!(node.0.try_wait().unwrap().is_none(), "it lived all the time");
+}
+
+#[test]
+fn a_space_beyond_the_limit_of_files_is_refused_and_the_others_go_on() {
+    let house = House::empty();
+    let put =
+        |space: usize, value: &str| house.run(&["kv", "put", "k", value, "--space", &format!("s{space}")]);
+    let node = start_under(&house, "-n 200");
+    let (count, refused) = (0..200).map(|nth| (nth, put(nth, "1"))).find(|(_, said)| said.exit != 0).unwrap();
+    assert!(count > 30 && refused.err.contains("ulimit -n"), "{count}: {refused:?}");
+    assert!(!house.path().join(format!("spaces/s{count}")).exists());
+    drop(node);
+    let _node = start_under(&house, "-n 200");
+    assert!((0..count).rev().all(|nth| put(nth, &"x".repeat(100_000)).exit == 0));
 }

@@ -84,6 +84,42 @@ fn a_text_is_found_and_erased_wherever_the_log_holds_it() {
 }
 
 #[test]
+fn a_text_is_found_in_json_inside_of_json() {
+    let house = House::open();
+    let row = r#"{"customer":"Caf\u00e9 S\u00fcd","balance":"private"}"#;
+    house.json(&["kv", "put", "k", &Value::from(Value::from(row).to_string()).to_string()]);
+    house.json(&["redact", "--containing", "Café Süd", "--reason", "asked for", "--yes"]);
+    assert_eq!(holding(&house, "private"), Vec::<PathBuf>::new());
+}
+
+#[test]
+fn old_damage_stops_no_erasure_and_is_named_if_the_search_meets_it() {
+    let house = House::open();
+    let fill = || {
+        let newest = || house.json(&["status"])["node"]["numbers"]["checkpoint_index"].take();
+        let before = newest();
+        (0..12).for_each(|_| drop(house.json(&["kv", "put", "k", &"x".repeat(100_000)])));
+        until("a checkpoint", || newest() != before);
+    };
+    house.ask("kv put k old");
+    fill();
+    house.ask("queue push q labelled-secret --labels customer=1");
+    fill();
+    let task = house.ask("queue push q later-secret")["task"].to_string();
+    let first = house.path().join("spaces/default/log/0000000001.segment");
+    let mut bytes = std::fs::read(&first).unwrap();
+    bytes[4_200] ^= 1;
+    std::fs::write(first, bytes).unwrap();
+    for (how, secret) in
+        [(format!("--task {task}"), "later-secret"), ("--label customer=1".into(), "labelled-secret")]
+    {
+        let said = house.ask(&format!("redact {how} --reason asked --yes")).to_string();
+        assert_eq!(said.contains("0000000001.segment"), how.contains("label"), "{said}");
+        assert_eq!(holding(&house, secret), Vec::<PathBuf>::new());
+    }
+}
+
+#[test]
 fn the_files_of_another_node_select_nothing() {
     let (here, there) = (confided("sk-live-4711"), confided("innocent"));
     let words =

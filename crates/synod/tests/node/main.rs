@@ -11,4 +11,5 @@ mod lives;
 mod payload_readers;
 mod projections;
 mod redact;
+mod spaces;
 mod waits;

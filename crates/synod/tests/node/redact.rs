@@ -194,12 +194,19 @@ fn an_unfinished_redaction_is_continued_after_a_restart() {
 #[test]
 fn a_repeated_request_is_erased_together_with_the_original() {
     let bed = Bed::new();
-    let push = format!(r#"{{"queue":"q","body":"{}"}}"#, SECRETS[0]);
-    let send = || shown(send(&bed.space(), "heron", Some("once"), "queue.push", &push).wait());
-    let (first, again) = (send(), send());
-    assert_eq!(field_of(&first, "task"), field_of(&again, "task"));
-    redact(&bed, field_of(&first, "index"));
-    erased(&bed);
-    nowhere(&bed);
+    let send = |nth: usize| {
+        let push = format!(r#"{{"queue":"q","body":"{}"}}"#, SECRETS[nth]);
+        shown(send(&bed.space(), "heron", Some(&format!("once-{nth}")), "queue.push", &push).wait());
+        bed.space().index().0
+    };
+    // Other segments lie between them, and checkpoints have passed all.
+    let [first, again] = [(); 2].map(|()| (send(0), send(1), until_checkpoint(&bed)));
+    for index in [first.0, again.1] {
+        bed.say("owner", "space.redact", &format!(r#"{{"index":{index},"reason":"its author asked"}}"#));
+        erased(&bed);
+    }
+    assert_eq!(holding(bed.dir.path(), SECRETS[0]), [""; 0]);
+    // State has a body by the index of its original.
+    assert_eq!(holding(&bed.dir.path().join("spaces/default/log"), SECRETS[1]), [""; 0]);
     verifies(&bed);
 }

@@ -20,7 +20,7 @@ const PARTS: &[(&str, &str)] = &[
     ),
     ("keys", "cargo xtask bench peers --only lock,get --rounds 5 --seconds 3"),
     ("python", "python -B sdk/bench/long_runs.py && python -B sdk/bench/meter.py"),
-    ("node", "synod bench && synod bench messages"),
+    ("node", "synod bench && synod bench messages erasure"),
     ("council", "synod demo council"),
     ("console", "cargo xtask console measure"),
 ];

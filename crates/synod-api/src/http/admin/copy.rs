@@ -3,7 +3,8 @@
 //! Without parameters it lists all files at one time; with `space`, only those of one space. With `path`, `file`, `from` and `max` it returns a piece of a file, or 410 if the file was replaced since it was listed.
 //!
 //! `hold` delays new redactions by that many milliseconds, so that the copy can finish without data redacted in between.
-//! `restored` returns when and from what each space was restored; any valid token may read that.
+//! `since` takes the cursor of an earlier list, and leaves out the spaces that have not changed. `complete` says that a backup has all of the list that was taken at that time.
+//! `restored` returns when and from what each space was restored, and `last` when the last complete backup was taken; any valid token may read those.
 //!
 //! A copy contains every space and the owner's token, so it requires the token of an admin of all spaces.
 
@@ -28,6 +29,10 @@ impl Server {
             let restores = serde_json::to_string(&copy::restores(&self.node)).map_err(|_| unreadable())?;
             return Ok(to_wire::json(Body::full(restores)));
         }
+        if options.word("last").is_some() {
+            let last = serde_json::json!({"taken": copy::backed_up(self.node.data())});
+            return Ok(to_wire::json(Body::full(last.to_string())));
+        }
         if !copy::allows(&self.node, &token) {
             return Err(Problem::of(
                 "denied",
@@ -37,12 +42,22 @@ impl Server {
                 ),
             ));
         }
+        if let Some(taken) = options.word("complete").and_then(|ms| ms.parse().ok()) {
+            let node = self.node.clone();
+            blocking(move || copy::note_backup(node.data(), taken)).await;
+            return Ok(to_wire::json(Body::full("{}")));
+        }
         self.copy_of(&options, true).await
     }
 
-    pub(crate) async fn list_own(&self, only: Option<String>, with_parts: bool) -> Result<copy::List, No> {
+    pub(crate) async fn list_own(
+        &self,
+        only: Option<String>,
+        with_parts: bool,
+        since: Option<String>,
+    ) -> Result<copy::List, No> {
         let node = self.node.clone();
-        Ok(blocking(move || copy::list(&node, only.as_deref(), with_parts))
+        Ok(blocking(move || copy::list(&node, only.as_deref(), with_parts, since.as_deref()))
             .await
             .ok_or_else(unreadable)??)
     }
@@ -69,12 +84,15 @@ impl Server {
         let Some(path) = options.word("path") else {
             let only = options.word("space");
             let list = match with_parts && self.node.is_placed() {
-                true => self.list_placed(self.list_own(None, true).await?, only, hold_ms).await?,
+                true => self.list_placed(self.list_own(None, true, None).await?, only, hold_ms).await?,
                 false => {
-                    let mut spaces = self.node.spaces();
+                    let mut spaces = if self.node.is_member() { self.node.spaces() } else { Vec::new() };
                     spaces.retain(|space| with_parts && only.as_ref().is_none_or(|only| only == space));
                     let unconfirmed = self.unconfirmed(spaces).await;
-                    copy::List { unconfirmed, ..self.list_own(only, with_parts).await? }
+                    copy::List {
+                        unconfirmed,
+                        ..self.list_own(only, with_parts, options.word("since")).await?
+                    }
                 }
             };
             let text = serde_json::to_string(&list).map_err(|_| unreadable())?;

@@ -197,6 +197,10 @@ impl Server {
             out.begin("uptime_milliseconds", "counter", "The older form of synod_uptime_seconds.")
                 .value(seen.uptime_ms);
         }
+        if let Some(taken) = synod_node::node::copy::backed_up(self.node.data()) {
+            out.begin("backup_age_seconds", "gauge", "Age of the last complete backup of this node.")
+                .seconds(synod_node::node::copy::now().saturating_sub(taken));
+        }
         if let Some(until) = self.certified_until() {
             out.begin(
                 "certified_until_seconds",

@@ -16,6 +16,7 @@ use synod_node::node::copy::{self, List};
 use synod_node::support::task::blocking;
 
 const PATH: &str = "/peer/backup";
+const NO_HOLDER: &str = "no member that answers has it; see `synod cluster status`";
 
 /// What a member asks of a holder.
 #[derive(Serialize, Deserialize)]
@@ -38,6 +39,7 @@ fn merge(all: &mut List, more: List) {
     all.spaces.extend(more.spaces);
     all.files.extend(more.files);
     all.lost.extend(more.lost);
+    all.failed.extend(more.failed);
     all.unconfirmed.extend(more.unconfirmed);
     (all.redacting, all.redacted) = (all.redacting + more.redacting, all.redacted + more.redacted);
 }
@@ -47,8 +49,8 @@ fn source(cluster: &Cluster, space: &str) -> Option<u64> {
     cluster.holds(space).then_some(cluster.identity.id).or_else(|| cluster.contacts.claimant(space))
 }
 
-/// The same for several spaces, also for those without a leader. Fails with the names of those that no answering member has.
-async fn sources(cluster: &Cluster, spaces: Vec<String>) -> io::Result<BTreeMap<u64, Vec<String>>> {
+/// The same for several spaces, also for those without a leader. The second list has those that no answering member has.
+async fn sources(cluster: &Cluster, spaces: Vec<String>) -> (BTreeMap<u64, Vec<String>>, Vec<String>) {
     let (mut sources, mut surveyed, mut missing) = (BTreeMap::<_, Vec<_>>::new(), None, Vec::new());
     for space in spaces {
         let known = source(cluster, &space);
@@ -60,13 +62,7 @@ async fn sources(cluster: &Cluster, spaces: Vec<String>) -> io::Result<BTreeMap<
             None => missing.push(space),
         }
     }
-    let why = || {
-        format!(
-            "no member that answers has {}, so a backup would be incomplete; see `synod cluster status`",
-            named(&missing)
-        )
-    };
-    missing.is_empty().then_some(sources).ok_or_else(|| io::Error::new(io::ErrorKind::HostUnreachable, why()))
+    (sources, missing)
 }
 
 impl Server {
@@ -83,9 +79,11 @@ impl Server {
         let mut spaces = self.node.all_spaces();
         spaces.retain(|space| only.as_ref().is_none_or(|only| only == space));
         list.files.retain(|_| only.is_none());
-        let sources = sources(cluster, spaces.clone())
-            .await
-            .map_err(|why| Problem::of("unavailable", why.to_string()))?;
+        let (sources, missing) = sources(cluster, spaces.clone()).await;
+        if let Some(space) = missing.first().filter(|_| only.is_some()) {
+            return Err(Problem::of("unavailable", format!("cannot list space `{space}`: {NO_HOLDER}")));
+        }
+        list.failed.extend(missing.into_iter().map(|space| copy::Left { space, why: NO_HOLDER.to_owned() }));
         let ask = async |(id, spaces): (u64, Vec<String>)| {
             let what = format!("member {id} did not list the files of {}", named(&spaces));
             let answer = self.ask_holder(cluster, id, &Ask::List { spaces, hold_ms }).await;
@@ -119,7 +117,11 @@ impl Server {
         let (holder, file) = match (file.split_once('@'), copy::as_part(&path, &file)) {
             (Some((id, file)), _) => (id.parse().ok(), file.to_owned()),
             (_, Some((space, _))) => {
-                (sources(cluster, vec![space.to_owned()]).await?.into_keys().next(), file)
+                // The next list leaves a space that has no holder.
+                let Some(holder) = sources(cluster, vec![space.to_owned()]).await.0.into_keys().next() else {
+                    return Ok(None);
+                };
+                (Some(holder), file)
             }
             _ => (None, file),
         };
@@ -156,7 +158,7 @@ impl Server {
         let mut all = List { unconfirmed: self.unconfirmed(spaces.clone()).await, ..List::default() };
         let list = move || {
             for space in spaces {
-                let one = copy::list(&node, Some(&space), true).map_err(io::Error::other)?;
+                let one = copy::list(&node, Some(&space), true, None).map_err(io::Error::other)?;
                 all.life.clone_from(&one.life);
                 merge(&mut all, one);
             }

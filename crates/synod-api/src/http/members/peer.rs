@@ -148,7 +148,7 @@ impl Server {
             ["current", space] => {
                 members_only()?;
                 self.keep_up(cluster, space).await?;
-                let list = self.list_own(Some(space.to_owned()), false).await?;
+                let list = self.list_own(Some(space.to_owned()), false, None).await?;
                 list.files.iter().map(|file| file.bytes).sum::<u64>().to_string().into()
             }
             ["backup"] => {

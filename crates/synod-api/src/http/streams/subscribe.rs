@@ -334,7 +334,7 @@ struct Writer {
 impl Writer {
     async fn run(mut self, first: Answer) {
         let mut out = String::from("retry: 1000\n\n");
-        let mut news = self.follower.handle.news();
+        let mut watch = waiting::Watch::new(&self.follower.handle, &self.follower.query);
         let (mut answer, mut begins) = (first, true);
         loop {
             // If this page cannot be sent, the client must continue from here.
@@ -366,7 +366,6 @@ impl Writer {
                 let cursor = self.follower.cursor();
                 return self.end(&cursor, ("ended".into(), "the task has ended".into()));
             }
-            news.mark_unchanged();
             answer = match self.follower.page().await {
                 Ok(answer) => answer,
                 // The connection breaks, and the client continues on another member or after the restart.
@@ -379,7 +378,7 @@ impl Writer {
             if answer.waiting {
                 let Writer { follower, sender, stopping, heartbeat, .. } = &mut self;
                 tokio::select! {
-                    has_news = waiting::wait_for_event(&follower.handle, &mut news, follower.spec, answer.index) => {
+                    has_news = watch.after(answer.index) => {
                         if !has_news {
                             return;
                         }

@@ -35,7 +35,7 @@ impl Queues {
     ) -> Result<(), Refusal> {
         self.forget_reply(task, key);
         let held = self.tables.reply_memory.get() + KEY_BYTES + kept.reply.len() as u64;
-        if held > settings.bodies_max_bytes {
+        if held > settings.bodies_max_bytes && !settings.rules().spares_running_tasks() {
             return Err(refusal::exhausted(format!(
                 "the request keys of tasks have reached the limit of {} bytes in memory; finish or purge tasks, or raise it with `synod space set bodies_max_bytes`",
                 settings.bodies_max_bytes

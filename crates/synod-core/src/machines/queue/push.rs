@@ -46,7 +46,7 @@ impl Queues {
             shielded: push.shielded,
         };
         let mut pushed = match (push.step, push.fence) {
-            (None, None) => self.add(cx, queue, push.queue, &task, None, out)?,
+            (None, None) => self.add(cx, queue, push.queue, &task, (false, None), out)?,
             _ => self.spawn(cx, queue, push, &task, out)?,
         };
         if is_call && !pushed.existing && !self.tables.calls.has(pushed.task) && !pushed.state.ended() {
@@ -67,7 +67,7 @@ impl Queues {
         let mut tasks = Vec::with_capacity(push.tasks.len());
         for (n, task) in push.tasks.iter().enumerate() {
             let allowed = task.exclusive.into_iter().try_for_each(|key| run::check_key(cx, key));
-            let pushed = allowed.and_then(|()| self.add(cx, queue, push.queue, task, None, out));
+            let pushed = allowed.and_then(|()| self.add(cx, queue, push.queue, task, (false, None), out));
             tasks.push(pushed.map_err(|refusal| refusal.within(&format!("task {}", n + 1)))?);
         }
         out.reply(&PushedAll { tasks })
@@ -104,7 +104,7 @@ impl Queues {
         queue: u32,
         name: &str,
         task: &NewTask<'_>,
-        key_base: Option<[u8; 16]>,
+        (is_child, key_base): (bool, Option<[u8; 16]>),
         out: &mut Out,
     ) -> Result<Pushed, Refusal> {
         if let Some(unique) = task.unique
@@ -114,7 +114,7 @@ impl Queues {
             let state = self.tables.tasks.get(existing).map_or(ended, |row| row.state);
             return Ok(Pushed { task: existing, state, existing: true, order: None });
         }
-        self.check_room(cx, task.body.as_ref())?;
+        self.check_room(cx, task.body.as_ref(), is_child)?;
         let origin = self.origin(cx, task.parent)?;
         let named = cx.causes.and_then(|causes| causes.named);
         if let Some(origin) = origin.filter(|origin| task.parent.is_none() && named != Some(origin.parent)) {
@@ -188,7 +188,15 @@ impl Queues {
     }
 
     /// Checks the quotas of the space for a new task.
-    fn check_room(&self, cx: &Context<'_>, body: Option<&Payload<'_>>) -> Result<(), Refusal> {
+    fn check_room(
+        &self,
+        cx: &Context<'_>,
+        body: Option<&Payload<'_>>,
+        is_child: bool,
+    ) -> Result<(), Refusal> {
+        if is_child && cx.settings.rules().spares_running_tasks() {
+            return body.map_or(Ok(()), |body| cx.settings.takes("the payload", body.len.into()));
+        }
         let open = self.tables.tasks.len() - self.tables.ended.len() - self.tables.pinned.len();
         if cx.is_outsider && cx.settings.rules().separates_callers() {
             self.check_share(cx, open as u64, body.map_or(0, |body| body.len.into()))?;
@@ -202,15 +210,18 @@ impl Queues {
         match body {
             Some(body) => {
                 cx.settings.takes("the payload", body.len.into())?;
-                self.check_quota(cx, body)
+                self.check_quota(cx, body.len.into())
             }
             None => Ok(()),
         }
     }
 
-    /// Checks the quota for payloads in memory. Only for new tasks: returning a result must always be possible.
-    fn check_quota(&self, cx: &Context<'_>, body: &Payload<'_>) -> Result<(), Refusal> {
-        if self.tables.bytes.get() + body.len as u64 > cx.settings.bodies_max_bytes {
+    /// Checks the quota for payloads in memory. Only for new work: running tasks must be able to end.
+    pub(super) fn check_quota(&self, cx: &Context<'_>, more: u64) -> Result<(), Refusal> {
+        let Tables { bytes, run_memory, reply_memory, .. } = &self.tables;
+        let of_runs =
+            u64::from(cx.settings.rules().spares_running_tasks()) * (run_memory.get() + reply_memory.get());
+        if bytes.get() + of_runs + more > cx.settings.bodies_max_bytes {
             return Err(refusal::exhausted(format!(
                 "payloads in memory have reached the limit of {} bytes; finish or purge tasks, or raise it with `synod space set bodies_max_bytes`",
                 cx.settings.bodies_max_bytes

@@ -61,7 +61,8 @@ fn check_parts(what: &str, name: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-pub(super) fn is_pattern(name: &str) -> bool {
+/// Whether a name stands for several topics.
+pub fn is_pattern(name: &str) -> bool {
     name.contains(['*', '>'])
 }
 

@@ -38,7 +38,7 @@ pub trait Files: Send + Sync {
     fn lock(&self, dir: &Path) -> Result<Box<dyn Send>, LockError>;
 }
 
-/// A file that is opened for each read, so that a long log needs few descriptors. It cannot be written.
+/// A file that is opened for each call, so that long logs and idle ones need few descriptors.
 ///
 /// If the file is gone or shorter, it reads as zeros, like an open file that was overwritten.
 pub(super) struct Closed {
@@ -64,16 +64,16 @@ impl File for Closed {
         }
     }
 
-    fn write_at(&self, _: &[u8], _: u64) -> io::Result<()> {
-        Err(io::ErrorKind::Unsupported.into())
+    fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        self.files.open(&self.path)?.write_at(bytes, offset)
     }
 
-    fn allocate(&self, _: u64) -> io::Result<()> {
-        Err(io::ErrorKind::Unsupported.into())
+    fn allocate(&self, bytes: u64) -> io::Result<()> {
+        self.files.open(&self.path)?.allocate(bytes)
     }
 
     fn sync(&self) -> io::Result<()> {
-        Err(io::ErrorKind::Unsupported.into())
+        self.files.open(&self.path)?.sync()
     }
 }
 

@@ -11,11 +11,13 @@ use super::segment;
 pub struct Options {
     /// The size limit of an entry, in bytes.
     pub entry_max: usize,
-    /// The size of the first segment in bytes. Each new segment is twice as large as the largest one, up to `segment_max`.
+    /// The size of the first segment in bytes, if that is less than `segment_min`. Each new segment is twice as large as the largest one, up to `segment_max`.
+    pub segment_first: u64,
+    /// The smallest segment in bytes, once the log has grown to it.
     pub segment_min: u64,
     /// The largest regular segment in bytes. An entry that is larger gets a segment of its own.
     pub segment_max: u64,
-    /// The size of the zero-filled reserve for `Class::Reserved` on a full disk, in bytes.
+    /// The size of the zero-filled reserve for `Class::Reserved` on a full disk, in bytes. Until the log has grown to `segment_min`, it is as large as a segment.
     pub reserve: u64,
     /// How many trimmed files are kept for reuse; others are removed.
     pub spares_max: usize,
@@ -30,6 +32,7 @@ impl Default for Options {
     fn default() -> Options {
         Options {
             entry_max: 16 << 20,
+            segment_first: u64::MAX,
             segment_min: 1 << 20,
             segment_max: 64 << 20,
             reserve: 1 << 20,
@@ -41,9 +44,9 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The defaults with a pool, as a node uses them.
+    /// The defaults of a node, which may have thousands of small logs.
     pub fn with_pool(pool: Arc<Pool>) -> Options {
-        Options { pool, ..Options::default() }
+        Options { pool, segment_first: 32 << 10, ..Options::default() }
     }
 
     /// Limits all sizes to the range that the format allows.
@@ -51,6 +54,7 @@ impl Options {
         let least = segment::length_for(0);
         self.entry_max = self.entry_max.min(1 << 30);
         self.segment_min = self.segment_min.clamp(least, 1 << 30).next_multiple_of(4096);
+        self.segment_first = self.segment_first.clamp(least, self.segment_min).next_multiple_of(4096);
         self.segment_max = self.segment_max.clamp(self.segment_min, 1 << 30).next_multiple_of(4096);
         self.reserve = self.reserve.clamp(least, 1 << 30).next_multiple_of(4096);
         self

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use super::frame::{Kind, entry_span, span};
 use super::segment::{self, Head, START, Segment};
 use super::spares::Spare;
-use super::{DiskLog, random};
+use super::{DiskLog, Options, random};
 use crate::{Class, Fault};
 
 impl DiskLog {
@@ -69,8 +69,31 @@ impl DiskLog {
 
     /// The size of the next regular segment: twice the largest one.
     pub(super) fn planned(&self) -> u64 {
-        let largest = self.segments.iter().map(|segment| segment.head.length).max().unwrap_or(0);
-        (largest * 2).clamp(self.options.segment_min, self.options.segment_max)
+        (self.largest() * 2).clamp(self.options.segment_first, self.options.segment_max)
+    }
+
+    fn largest(&self) -> u64 {
+        self.segments.iter().map(|segment| segment.head.length).max().unwrap_or(0)
+    }
+
+    /// The size of the reserve, which grows with a small log.
+    fn reserve_bytes(&self) -> u64 {
+        let Options { segment_first, segment_min, reserve, .. } = self.options;
+        match self.largest().max(segment_first) {
+            small if small < segment_min => small.min(reserve),
+            _ => reserve,
+        }
+    }
+
+    /// Replaces a reserve that the log has outgrown. A failure leaves the smaller one, or a needless spare.
+    fn grow_reserve(&mut self) {
+        let bytes = self.reserve_bytes();
+        if self.reserve.as_ref().is_some_and(|spare| spare.bytes < bytes)
+            && let Ok(larger) = self.spares.make(bytes)
+            && let Some(old) = self.reserve.replace(larger)
+        {
+            let _ = self.options.files.remove(&old.path);
+        }
     }
 
     fn find_spare(&mut self, bytes: u64, class: Class) -> Result<Option<Spare>, Fault> {
@@ -92,14 +115,15 @@ impl DiskLog {
     ///
     /// With a pool the file is only allocated: filling it would block all callers, and the pool is already filling one.
     fn make(&self, bytes: u64) -> io::Result<Spare> {
-        let size = self.spares.modest(self.planned()).max(bytes).max(self.options.segment_min);
+        let planned = self.planned();
+        let size = self.spares.modest(planned).max(bytes).max(self.options.segment_min.min(planned));
         if self.options.pool.is_running() { self.spares.allocate(size) } else { self.spares.make(size) }
     }
 
     /// Restores the reserve if it was used; false when there is no space for it.
     pub(super) fn restore_reserve(&mut self) -> bool {
         if self.reserve.is_none() {
-            let bytes = self.options.reserve;
+            let bytes = self.reserve_bytes();
             self.reserve = self.spares.take_smallest(bytes).or_else(|| self.spares.make(bytes).ok());
         }
         self.reserve.is_some()
@@ -138,6 +162,10 @@ impl DiskLog {
         self.segments.back_mut().into_iter().for_each(|full| full.close(&self.options.files));
         self.segments.push_back(next);
         self.unconfirmed = false;
+        if self.seat.is_none() {
+            self.let_go();
+        }
+        self.grow_reserve();
         Ok(())
     }
 
@@ -175,7 +203,7 @@ impl DiskLog {
 
     fn recycle(&mut self, path: &std::path::Path, bytes: u64) -> Result<(), Fault> {
         let files = Arc::clone(&self.options.files);
-        let as_reserve = self.reserve.is_none() && bytes >= self.options.reserve;
+        let as_reserve = self.reserve.is_none() && bytes >= self.reserve_bytes();
         let as_spare = bytes * 2 >= self.planned() && self.spares.ready() < self.options.spares_max;
         if as_reserve || as_spare {
             let spare = Spare { path: self.spares.fresh_path(), bytes, recycled: true };

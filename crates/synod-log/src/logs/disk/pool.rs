@@ -4,6 +4,8 @@
 //! A log that is faster than the pool writes large frames and gains little from filled files, so it allocates a file
 //! without filling it. Measurements without the throttle showed that filling then takes the bandwidth the log needs.
 //!
+//! It also limits how many of its logs keep their last segment open, so that thousands need few descriptors.
+//!
 //! Without a thread ([`Pool::none`]) each log fills its files when it needs them.
 //! That is enough for tools and tests, but too slow for a node.
 
@@ -16,10 +18,16 @@ use super::spares::Spares;
 
 /// 64 MiB/s: at most a tenth of what small local disks can write.
 const BYTES_PER_SECOND: u64 = 64 << 20;
+/// How many logs keep their last segment open.
+const SEATS: usize = 32;
+
+/// The right to keep a file open, until it is dropped.
+pub(super) type Seat = Arc<()>;
 
 /// Fills segments ahead, for all disk logs of a node.
 pub struct Pool {
     shared: Arc<Shared>,
+    seats: Seat,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -61,17 +69,22 @@ impl Pool {
         // If the system provides no thread, logs fill their files themselves.
         let thread =
             std::thread::Builder::new().name("log-pool".into()).spawn(move || work(&worker, rate)).ok();
-        Arc::new(Pool { shared, thread })
+        Arc::new(Pool { shared, seats: Seat::default(), thread })
     }
 
     /// No pool: logs fill their files themselves.
     pub fn none() -> Arc<Pool> {
-        Arc::new(Pool { shared: Arc::default(), thread: None })
+        Arc::new(Pool { shared: Arc::default(), seats: Seat::default(), thread: None })
     }
 
     /// Whether the pool has a thread.
     pub(super) fn is_running(&self) -> bool {
         self.thread.is_some()
+    }
+
+    /// A seat, if one is free.
+    pub(super) fn seat(&self) -> Option<Seat> {
+        (self.is_running() && Arc::strong_count(&self.seats) <= SEATS).then(|| self.seats.clone())
     }
 
     /// Orders one spare segment for a log, unless one is already ordered.

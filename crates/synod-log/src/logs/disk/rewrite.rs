@@ -28,7 +28,7 @@ use super::frame::{self, HEADER, Header, Kind};
 use super::segment::{self, Head, START, Segment};
 use super::spares::{Spare, Spares, write_zeros};
 use super::viewer::look;
-use super::walk::{Step, Walker};
+use super::walk::{Record, Step, Walker};
 use super::{DiskLog, random};
 use crate::compress::{BLOCK, compress};
 use crate::rewrite::{Edit, Pace, check_edit};
@@ -164,13 +164,15 @@ impl SegmentWriter {
             }
             let what = "a frame whose entries do not match its length";
             let entries = record.entries().ok_or_else(|| Fault::damaged(&old.path, record.offset, what))?;
-            for delivered in entries {
-                let new = edit(delivered.position, &delivered.entry);
-                if let Some(new) = &new {
-                    check_edit(&delivered.entry, new)?;
-                    self.changed += 1;
+            let edited: Vec<_> = entries.map(|old| (edit(old.position, &old.entry), old.entry)).collect();
+            if old.head.compressed && self.head.compressed && edited.iter().all(|(new, _)| new.is_none()) {
+                self.keep(&record)?;
+            } else {
+                for (new, old) in &edited {
+                    new.iter().try_for_each(|new| check_edit(old, new))?;
+                    self.changed += u64::from(new.is_some());
+                    self.push(new.as_deref().unwrap_or(old))?;
                 }
-                self.push(new.as_deref().unwrap_or(&delivered.entry))?;
             }
             next = record.header.next();
             if self.piece.len() >= PIECE && !self.write(go_on)? {
@@ -190,6 +192,17 @@ impl SegmentWriter {
         Ok(())
     }
 
+    /// Takes over a compressed frame without compressing it again.
+    fn keep(&mut self, record: &Record) -> Result<(), Fault> {
+        if self.count > 0 {
+            self.close_frame()?;
+        }
+        self.frame.extend_from_slice(&record.payload);
+        self.count = record.header.count;
+        self.add_frame();
+        Ok(())
+    }
+
     fn close_frame(&mut self) -> Result<(), Fault> {
         if self.head.compressed {
             let packed =
@@ -197,13 +210,17 @@ impl SegmentWriter {
             self.frame.truncate(HEADER);
             self.frame.extend_from_slice(&packed);
         }
+        self.add_frame();
+        Ok(())
+    }
+
+    fn add_frame(&mut self) {
         let at = self.offset + self.piece.len() as u64;
         let header = frame::close(&mut self.frame, self.first - 1, self.count, self.head.salt, at);
         self.piece.extend_from_slice(&self.frame);
         self.frame.truncate(HEADER);
         self.first = header.next();
         self.count = 0;
-        Ok(())
     }
 
     /// Writes and flushes the collected records; false when it should stop.

@@ -87,22 +87,27 @@ impl Head {
     /// Reads and checks the head of a file.
     pub fn read(file: &dyn File, path: &Path) -> Result<Head, Fault> {
         let length = file.len().map_err(|error| Fault::io("read", path, error))?;
-        if length < START {
-            return Err(Fault::damaged(path, 0, format!("the segment is truncated to {length} bytes")));
-        }
-        let mut page = [0; START as usize];
+        let mut page = vec![0; START.min(length) as usize];
         file.read_at(&mut page, 0).map_err(|error| Fault::io("read", path, error))?;
+        Head::decode(&page, length, path)
+    }
+
+    /// Checks the first bytes of a file that has this length.
+    pub fn decode(bytes: &[u8], length: u64, path: &Path) -> Result<Head, Fault> {
+        let Some(page) = bytes.get(..START as usize) else {
+            return Err(Fault::damaged(path, 0, format!("the segment is truncated to {length} bytes")));
+        };
         let blank = page[64..].iter().all(|byte| *byte == 0);
-        if page[0..8] != MAGIC || crc32c::crc32c(&page[..60]) != u32_at(&page, 60) || !blank {
+        if page[0..8] != MAGIC || crc32c::crc32c(&page[..60]) != u32_at(page, 60) || !blank {
             return Err(Fault::damaged(path, 0, "the segment's head does not match its checksum"));
         }
-        let found = u32_at(&page, 8);
+        let found = u32_at(page, 8);
         if found > VERSION {
             return Err(Fault::Newer { file: path.to_owned(), found, known: VERSION });
         }
         let [recycled, rewritten, shared] =
-            [RECYCLED, REWRITTEN, SHARED].map(|flag| u32_at(&page, 12) & flag != 0);
-        let [seq, first, salt, stated, log] = [16, 24, 32, 40, 48].map(|at| u64_at(&page, at));
+            [RECYCLED, REWRITTEN, SHARED].map(|flag| u32_at(page, 12) & flag != 0);
+        let [seq, first, salt, stated, log] = [16, 24, 32, 40, 48].map(|at| u64_at(page, at));
         if seq == 0 || first == 0 {
             return Err(Fault::damaged(path, 16, "the segment's head has the number 0"));
         }
@@ -139,7 +144,7 @@ pub fn missing(dir: &Path, seq: u64) -> Fault {
     Fault::damaged(&dir.join(name(seq)), 0, "the segment is missing")
 }
 
-/// A segment. Only the last one of a log keeps its file open.
+/// A segment. Only the last one of a busy log keeps its file open.
 pub struct Segment {
     pub path: PathBuf,
     pub file: Arc<dyn File>,
@@ -164,7 +169,7 @@ impl Segment {
         Ok(Segment::new(path, file, head))
     }
 
-    /// Lets go of the descriptor of a segment that is complete.
+    /// Lets go of the descriptor.
     pub fn close(&mut self, files: &Arc<dyn Files>) {
         self.file = Arc::new(Closed { files: files.clone(), path: self.path.clone() });
     }

@@ -29,7 +29,8 @@ pub enum Step {
 pub struct Record {
     pub header: Header,
     pub offset: u64,
-    payload: Entry,
+    /// As it is stored.
+    pub payload: Entry,
     is_compressed: bool,
 }
 

@@ -8,9 +8,8 @@
 use crate::cluster::groups::known::Begun;
 use crate::cluster::net::peers::{Peers, refusal, whole};
 use crate::store::copy::files::Listed;
-use crate::store::copy::folder::{Folder, Manifest};
-use crate::store::copy::restore::restore;
-use crate::store::copy::{List, Source, SpaceAt};
+use crate::store::copy::restore::unpack;
+use crate::store::copy::{Copier, Folder, List, Manifest, Source, SpaceAt};
 use crate::support::files::{found, write_durably};
 use http_body_util::BodyExt;
 use hyper::header::AUTHORIZATION;
@@ -93,9 +92,16 @@ impl Remote {
 
     /// The inner error is that the copy has no place.
     fn attempt(&mut self, dir: &Path, mut progress: impl FnMut(u64, u64)) -> io::Result<io::Result<Copied>> {
-        let mut folder = Folder::open(&dir.join("copy"))?;
+        let mut folder = Copier::open(Box::new(Folder::open(&dir.join("copy"))?), true)?;
         let (mut list, mut begun) = (self.list(false)?, Instant::now());
-        let mut copied = folder.fetch(self, &list, "cluster", &mut progress)?.is_some();
+        let mut fetch = |source: &mut Self, list: &List| {
+            // A space that is deleted during the copy is not kept.
+            folder.manifest = None;
+            folder
+                .fetch(source, list, "cluster", &mut progress, &|error| error)
+                .map(|copied| copied.is_some())
+        };
+        let mut copied = fetch(self, &list)?;
         for tried in 0.. {
             let now = self.list(true)?;
             // The member follows from the journal, so a slow copy fetches what was written since it began.
@@ -107,7 +113,7 @@ impl Remote {
             if tried > TRIES {
                 return Err(io::Error::other("redactions are in progress; try again later"));
             }
-            copied = folder.fetch(self, &now, "cluster", &mut progress)?.is_some();
+            copied = fetch(self, &now)?;
             list = now;
         }
         self.end()?;
@@ -130,7 +136,7 @@ impl Copied {
     pub fn unpack(self, dir: &Path) -> io::Result<()> {
         let data = dir.join("data");
         found(std::fs::remove_dir_all(&data))?;
-        let wrong = restore(&dir.join("copy"), &self.manifest, &data, false, |_| {})?;
+        let wrong = unpack(&dir.join("copy"), &data)?;
         if !wrong.is_empty() {
             return Err(io::Error::other(format!("the copy is damaged: {}", wrong.join("; "))));
         }
@@ -155,6 +161,11 @@ impl Source for Remote {
         // These files map folders of the other machine to spaces, so they are of no use here.
         list.files.retain(|file| !file.path.starts_with("repositories."));
         Ok(list)
+    }
+
+    /// Damage in the old history of a member must not keep others from joining.
+    fn is_checked(&self) -> bool {
+        false
     }
 
     fn end(&mut self) -> io::Result<()> {

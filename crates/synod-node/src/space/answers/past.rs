@@ -40,13 +40,20 @@ pub(crate) struct Walk {
     log: Box<dyn View>,
     /// The log positions of some indexes that were passed.
     pub points: Points,
+    /// Collects the stray payloads that were passed.
+    pub strays: Option<crate::store::history::strays::Strays>,
 }
 
 impl Walk {
     /// Starts after the checkpoint `base`, from which `fold` was loaded; without one, at the first entry.
     pub fn new(fold: Fold, log: Box<dyn View>, base: Option<&SavedCheckpoint>) -> Walk {
         let (position, log_bytes) = base.map_or((0, 0), |saved| (saved.position, saved.log_bytes));
-        Walk { replayed: Replayed { fold, position, log_bytes }, log, points: Points::default() }
+        Walk {
+            replayed: Replayed { fold, position, log_bytes },
+            log,
+            points: Points::default(),
+            strays: None,
+        }
     }
 
     /// Folds up to and including this position.
@@ -74,9 +81,12 @@ impl Walk {
             if !wanted(delivered.position.0, &delivered.entry, fold) {
                 break;
             }
+            let mut effects = None;
             if let Applied::Folded { first, .. } = step(fold, &delivered).map_err(unavailable)? {
                 self.points.note(first.0, delivered.position.0, delivered.entry.len());
+                effects = Some(fold.effects());
             }
+            self.strays.iter_mut().for_each(|it| it.note(delivered.position.0, &delivered.entry, effects));
             *position = delivered.position.0;
             *log_bytes += delivered.entry.len() as u64;
             folded += 1;
@@ -190,7 +200,7 @@ fn reach(shared: &Shared, at: At, earlier: Option<Replayed>) -> Result<Replayed,
         earlier.filter(|own| own.position >= nearest && is_before(own.fold.index().0, own.fold.time().0));
     let log = shared.files.logs.view(&shared.files.log_dir()).map_err(unavailable)?;
     let mut walk = match earlier {
-        Some(replayed) => Walk { replayed, log, points: Points::default() },
+        Some(replayed) => Walk { replayed, log, points: Points::default(), strays: None },
         None => {
             let (fold, saved) = base(shared, below).map_err(unavailable)?;
             Walk::new(fold, log, saved.as_ref())

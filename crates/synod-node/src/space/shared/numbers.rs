@@ -38,6 +38,8 @@ pub(crate) struct Numbers {
     pub restart_requests: Count,
     pub restart_ms: Count,
     pub syncs: Histogram,
+    /// Some of these as the last list for a backup has found them, and the count of that change.
+    pub noticed: std::sync::Mutex<([u64; 7], u64)>,
 }
 
 impl Shared {

@@ -109,6 +109,7 @@ impl Machine {
             .chain(self.orders.try_iter().map(|_| Message::Nudge))
             .for_each(drop);
         let opening = Opening {
+            uptime: None,
             cluster: None,
             config: &self.config,
             name: "default",

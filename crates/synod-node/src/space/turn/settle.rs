@@ -58,6 +58,7 @@ impl Space {
                 lead.replies.settle(&replica.fold, own, &mut answers);
                 if replica.fold.effects().accepts_clock() {
                     lead.clock.accept();
+                    self.shared.uptime.iter().for_each(|uptime| uptime.accept());
                 }
             } else {
                 own.into_iter().flatten().for_each(Waiter::unknown);
@@ -117,6 +118,14 @@ impl Space {
         // A reader that sees the new index must see neither redacted payloads, nor that their removal is over.
         self.held.iter().take(ripe).for_each(|held| self.hide(&held.folded.erased));
         self.note(index, position);
+        for Unreleased { folded, .. } in self.held.iter().take(ripe) {
+            // The events of the machine `space` may change the rights of any reader.
+            match folded.machines & 1 == 1 {
+                true => self.shared.news.wake_all(folded.last.0),
+                false if folded.subjects.is_empty() => {}
+                false => self.shared.news.wake(&folded.subjects, folded.last.0),
+            }
+        }
         self.shared.files.room.state.set(self.shared.weight.now.get());
         for _ in 0..ripe {
             let Some(Unreleased { folded, answers, mark }) = self.held.pop_front() else { break };

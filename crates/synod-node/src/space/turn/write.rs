@@ -220,9 +220,12 @@ impl Space {
         lead.begin_epoch(&self.parts.replica, self.parts.replica.clock(heard));
         let genesis =
             self.parts.genesis.clone().filter(|_| fold.about().is_none() || fold.council().is_some());
+        let away = self.parts.replica.away(heard, lead.clock.now(&*self.shared.source));
+        // Otherwise all the time since the last entry counts as a pause.
+        let first = genesis.or(away.map(|away_ms| own(&verbs::Command::GoOn(verbs::GoOn { away_ms }))));
         let epoch = own(&verbs::Command::Epoch(verbs::OpenEpoch { version: env!("CARGO_PKG_VERSION") }));
         let repair = crate::store::damage::repairs::taken_over(&self.shared.files.dir);
-        let requests: Vec<Request> = genesis.into_iter().chain([epoch]).chain(repair).collect();
+        let requests: Vec<Request> = first.into_iter().chain([epoch]).chain(repair).collect();
         match self.write_own(&requests)? {
             None => Ok(()),
             Some(full) => Err(self.fatal(full)),

@@ -179,7 +179,7 @@ impl Checkpointer {
                 Ok(()) => (None, false),
                 // Unfinished redactions are recorded in a file and continued at the next start.
                 Err(Trouble::Over) => (None, false),
-                Err(Trouble::Later(why)) => (Some(format!("{why}; retrying")), true),
+                Err(Trouble::Later(why) | Trouble::Damaged(why)) => (Some(format!("{why}; retrying")), true),
             };
             shared.degrade("redaction", why);
             kept
@@ -209,7 +209,9 @@ impl Checkpointer {
         let (continues, why) = match stepped {
             Ok(continues) => (continues, None),
             Err(Trouble::Over) => (false, None),
-            Err(Trouble::Later(why)) => (false, Some(format!("{why}; retrying after the next checkpoint"))),
+            Err(Trouble::Later(why) | Trouble::Damaged(why)) => {
+                (false, Some(format!("{why}; retrying after the next checkpoint")))
+            }
         };
         shared.degrade("history", why);
         if !continues {
@@ -236,8 +238,9 @@ fn make(job: Job) -> Result<(Made, Option<ToCompact>), String> {
     let is_whole = matches!(log.read(Position(1), 1), Ok(Read::Entries(_)));
     shared.files.room.tend_ballast(shared.numbers.log_bytes.get());
     let mut walk = Walk::new(fold, log, base.as_ref());
+    walk.strays = Some(Default::default());
     walk.reach(job.position).map_err(|why| why.to_string())?;
-    let points = std::mem::take(&mut walk.points);
+    let (points, strays) = (std::mem::take(&mut walk.points), walk.strays.take().unwrap_or_default());
     let Replayed { fold, position, log_bytes } = walk.end();
     if fold.index().0 != job.index || fold.outcomes() != job.outcomes {
         let diverged = Made::Diverged(format!(
@@ -250,6 +253,9 @@ fn make(job: Job) -> Result<(Made, Option<ToCompact>), String> {
         .map_err(|error| format!("cannot flush the event log: {error}"))?;
     let history = shared.files.history_file();
     history::append(&history, points.known()).map_err(|error| format!("{}: {error}", history.display()))?;
+    strays
+        .append(&shared.files.dir, base.as_ref().map_or(0, |saved| saved.position) + 1..position + 1)
+        .map_err(|error| format!("cannot write `strays`: {error}"))?;
     let saved = SavedCheckpoint { index: job.index, position, time: fold.time().0, log_bytes, bytes: 0 };
     let saved = checkpoints::save(&dir, &fold, saved).map_err(|error| error.to_string())?;
     shared.weight.written(fold.weight(), saved.bytes);

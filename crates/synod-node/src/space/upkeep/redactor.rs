@@ -10,6 +10,7 @@
 //! ```
 //!
 //! Payloads are found by hash, so that copies are erased as well: a retry with the same request key is in the log with the same salt and bytes.
+//! The file of [`Strays`] tells where such copies are, so only the parts with the requests and their copies are read.
 //! The hash is looked up once, before anything is erased, and stored in the file.
 //!
 //! The checkpointer's thread applies redactions in the order of the log.
@@ -25,14 +26,17 @@ use crate::common::fault::Trouble;
 use crate::space::shared::Shared;
 use crate::store::checkpoints;
 use crate::store::history::retained::Draft;
+use crate::store::history::strays::Strays;
 use crate::support::files::{found, write_durably};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use synod_core::entry::{self, Asked, Digest};
 use synod_core::ids::Index;
 use synod_core::vote::{hex, unhex};
+use synod_log::{Part, Position};
 
 /// Payloads to erase from the files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -99,7 +103,7 @@ fn write(space: &Path, erasures: &[Erasure]) -> io::Result<()> {
 /// One pending redaction.
 struct Task {
     what: Erasure,
-    /// It is recorded in the file.
+    /// It is recorded in the file, with its hashes.
     noted: bool,
     /// The log no longer contains the payloads.
     is_out: bool,
@@ -109,12 +113,14 @@ struct Task {
 pub(crate) struct Erasing {
     pub rewriting: Rewriting,
     tasks: Vec<Task>,
+    /// The damage that hides one of their requests.
+    unreadable: Option<String>,
 }
 
 impl Erasing {
     /// An empty list.
     pub fn new(rewriting: Rewriting) -> Erasing {
-        Erasing { rewriting, tasks: Vec::new() }
+        Erasing { rewriting, tasks: Vec::new(), unreadable: None }
     }
 
     /// Adds redactions.
@@ -130,31 +136,36 @@ impl Erasing {
             return Ok(());
         }
         self.rewriting.channel.flush_log(shared);
-        let mut all = begun(&shared.files.dir).map_err(Trouble::later)?;
-        let known: BTreeMap<_, _> = all.iter().map(|what| (what.key(), what.clone())).collect();
+        let begun = begun(&shared.files.dir).map_err(Trouble::later)?;
+        let mut all: BTreeMap<_, _> = begun.into_iter().map(|what| (what.key(), what)).collect();
+        self.unreadable = None;
         for task in fresh {
-            match known.get(&task.what.key()) {
-                Some(known) => task.what = known.clone(),
+            match all.get(&task.what.key()).filter(|known| !known.hashes.is_empty()) {
+                Some(known) => (task.what, task.noted) = (known.clone(), true),
                 None => {
-                    find(shared, task)?;
-                    all.push(task.what.clone());
+                    match find(shared, task) {
+                        Err(Trouble::Damaged(why)) => self.unreadable = Some(why),
+                        found => task.noted = found.map(|()| true)?,
+                    }
+                    all.insert(task.what.key(), task.what.clone());
                 }
             }
-            task.noted = true;
         }
-        write(&shared.files.dir, &all).map_err(Trouble::later).inspect_err(|_| {
-            self.tasks.iter_mut().for_each(|task| task.noted = false);
-        })
+        write(&shared.files.dir, &Vec::from_iter(all.into_values())).map_err(Trouble::later).inspect_err(
+            |_| {
+                self.tasks.iter_mut().for_each(|task| task.noted = false);
+            },
+        )
     }
 
     /// Applies all redactions, or returns why they must be tried again.
     pub fn run(&mut self) -> Result<(), Trouble> {
         self.note()?;
-        if !self.tasks.iter().all(|task| task.is_out) {
-            self.clear_log()?;
-        }
+        let cleared = if self.tasks.iter().all(|task| task.is_out) { Ok(()) } else { self.clear_log() };
         self.clear_retained().map_err(Trouble::later)?;
         self.clear_checkpoints()?;
+        cleared?;
+        self.unreadable.clone().map_or(Ok(()), |why| Err(Trouble::Damaged(why)))?;
         redact(&self.rewriting, self.tasks.iter().map(|task| &task.what))?;
         let shared = &self.rewriting.shared;
         let mut left = begun(&shared.files.dir).map_err(Trouble::later)?;
@@ -166,39 +177,73 @@ impl Erasing {
         Ok(())
     }
 
-    /// Erases the payloads from every part of the log and from files kept for reuse.
+    /// Where the log can have the payloads.
+    fn places(&self) -> Result<Places, Trouble> {
+        let files = &self.rewriting.shared.files;
+        let newest = checkpoints::list(&files.checkpoint_dir()).map_err(Trouble::later)?.pop();
+        let strays = Strays::read(&files.dir, newest.map_or(0, |saved| saved.position));
+        let tasks = self.tasks.iter().map(|task| &task.what).filter(|what| !what.hashes.is_empty());
+        let own = tasks.clone().map(|what| files.history.around(Index(what.index)).map_err(Trouble::later));
+        let own = merged(own.collect::<Result<_, _>>()?);
+        let copies = strays.with(tasks.flat_map(|what| &what.hashes));
+        // The original of a repeated request can be anywhere before it.
+        let originals = copies.iter().rfind(|at| meets(&own, **at..**at + 1)).map(|at| 0..*at);
+        let others = copies.iter().map(|at| *at..at + 1).chain(originals).chain(strays.gaps());
+        let all = if own.is_empty() { Vec::new() } else { merged(others.chain(own.clone()).collect()) };
+        Ok(Places { own, all })
+    }
+
+    /// Erases the payloads from the parts of the log that have them, and from files kept for reuse.
+    ///
+    /// A damaged part stops no other. It is an error only if it has one of the requests.
     fn clear_log(&mut self) -> Result<(), Trouble> {
         let hashes: BTreeSet<Digest> =
             self.tasks.iter().flat_map(|task| task.what.hashes.iter().copied()).collect();
         let goes = |asked: &Asked<'_>| hashes.contains(&asked.hash());
+        let places = self.places()?;
+        let edit = |at: Position, bytes: &[u8]| {
+            meets(&places.all, at.0..at.0 + 1).then(|| entry::erase(bytes, goes))?
+        };
         let rewriting = &mut self.rewriting;
         // Otherwise the new part could be a recycled file with these payloads, and an open part is not rewritten.
         rewriting.shed()?;
         rewriting.turn()?;
         rewriting.shed()?;
-        let parts = rewriting.parts()?;
+        let mut parts = rewriting.parts()?;
+        // The last part was closed early and takes more room than it needs; a recycled file may contain old data.
+        let last = parts.last().copied();
+        let is_due = |part: &Part| part.recycled || Some(*part) == last;
+        parts.retain(|part| is_due(part) || meets(&places.all, part.first.0..part.next.0));
+        let mut failed = None;
         for (nth, part) in parts.iter().enumerate() {
             rewriting.shared.numbers.erasure_parts.set((parts.len() - nth) as u64);
-            let mut found = false;
-            if !hashes.is_empty() {
-                rewriting.read(part, |_, bytes| {
-                    // Only collects the answers; nothing is erased here.
-                    let _ = entry::erase(bytes, |asked| {
-                        found |= goes(asked);
-                        false
-                    });
-                })?;
-            }
-            // The last part was closed early and takes more room than it needs; a recycled file may contain old data.
-            if found || part.recycled || nth + 1 == parts.len() {
-                rewriting.rewrite(part, |_, bytes| entry::erase(bytes, goes))?;
+            let is_own = meets(&places.own, part.first.0..part.next.0);
+            let mut clear = || {
+                let mut has_one = is_due(part);
+                for range in &places.all {
+                    let (first, next) =
+                        (part.first.max(Position(range.start)), part.next.min(Position(range.end)));
+                    if !has_one && first < next {
+                        rewriting.read(&Part { first, next, ..*part }, |at, bytes| {
+                            has_one |= edit(at, bytes).is_some()
+                        })?;
+                    }
+                }
+                if has_one { rewriting.rewrite(part, edit).map(drop) } else { Ok(()) }
+            };
+            match clear() {
+                Err(Trouble::Damaged(why)) if is_own => failed = Some(Trouble::Damaged(why)),
+                Err(Trouble::Damaged(why)) => rewriting
+                    .shared
+                    .degrade("damage", Some(format!("{why}; it may keep copies of erased payloads"))),
+                done => done?,
             }
         }
         rewriting.shared.numbers.erasure_parts.set(0);
         if let Some(journal) = rewriting.journal.as_ref().filter(|_| !hashes.is_empty()) {
             journal.erase(&|bytes| entry::erase(bytes, goes), &mut pace)?;
         }
-        Ok(())
+        failed.map_or(Ok(()), Err)
     }
 
     /// Erases the payloads from the entries that have outlasted a trim. Those have no copies.
@@ -232,6 +277,28 @@ impl Erasing {
     }
 }
 
+/// Ranges of positions, ascending: around the requests, and all that may have their payloads.
+struct Places {
+    own: Vec<Range<u64>>,
+    all: Vec<Range<u64>>,
+}
+
+fn merged(mut ranges: Vec<Range<u64>>) -> Vec<Range<u64>> {
+    ranges.sort_unstable_by_key(|range| range.start);
+    ranges.dedup_by(|next, last| {
+        let overlaps = next.start <= last.end;
+        last.end = if overlaps { last.end.max(next.end) } else { last.end };
+        overlaps
+    });
+    ranges
+}
+
+fn meets(ranges: &[Range<u64>], other: Range<u64>) -> bool {
+    ranges
+        .get(ranges.partition_point(|range| range.end <= other.start))
+        .is_some_and(|it| it.start < other.end)
+}
+
 /// Looks up the hashes of the payloads while the log still contains them.
 fn find(shared: &Shared, task: &mut Task) -> Result<(), Trouble> {
     let what = &task.what;
@@ -249,7 +316,7 @@ fn find(shared: &Shared, task: &mut Task) -> Result<(), Trouble> {
             .filter(|it| shared.cluster.is_some() && it.bytes.is_none());
         there.chain(moved.filter(|it| what.means(it.ordinal)).map(|it| *it.hash)).collect::<Vec<_>>()
     });
-    let hashes = looked.map_err(Trouble::later)?;
+    let hashes = looked?;
     // If the log no longer contains them, they were erased before a restart, after the newest checkpoint.
     task.is_out = hashes.as_ref().is_some_and(Vec::is_empty);
     task.what.hashes = hashes.unwrap_or_default();
@@ -270,7 +337,7 @@ pub(crate) fn redact<'e>(
                 recorded.parts().filter(|(part, _)| what.means(part.ordinal)).map(|(_, id)| (id, index)),
             );
         });
-        looked.map_err(Trouble::later)?;
+        looked?;
     }
     if meant.is_empty() {
         return Ok(());

@@ -19,7 +19,9 @@ const FOLDERS: [(&str, &str); 4] =
     [("checkpoints", ".checkpoint"), ("retained", ".retained"), ("trail", ".trail"), ("log", ".segment")];
 
 /// Files that matter only to the running process, or to this machine as a member of a cluster.
-const OF_THE_MACHINE: [&str; 12] = [
+const OF_THE_MACHINE: [&str; 14] = [
+    crate::store::uptime::FILE,
+    super::notes::BACKED_UP,
     "ballast",
     "lock",
     "start.lock",
@@ -50,10 +52,20 @@ pub struct Listed {
 }
 
 impl Listed {
+    /// The extension of its name.
+    pub(super) fn kind(&self) -> &str {
+        self.path.rsplit_once('.').map_or("", |(_, extension)| extension)
+    }
+
     /// Whether files of this kind are append-only.
     pub fn grows(&self) -> bool {
-        self.path.ends_with(".segment") || self.path.ends_with(".trail")
+        matches!(self.kind(), "segment" | "trail")
     }
+}
+
+/// The space to which a path below the data directory belongs.
+pub(super) fn space_of(path: &str) -> Option<&str> {
+    Some(path.strip_prefix("spaces/")?.split_once('/')?.0)
 }
 
 fn identity(about: &Metadata) -> String {

@@ -71,7 +71,9 @@ pub(crate) fn look(name: &str, dir: &Path) -> Result<Look, StartError> {
         )));
     }
     crate::store::parts::dedup(&mut parts);
-    Ok(Look { log, at: SpaceAt { space: name.to_owned(), id, index, position, time }, redacts, parts })
+    let restores = super::restores_of(dir);
+    let at = SpaceAt { space: name.to_owned(), id, index, position, time, restores, taken: None };
+    Ok(Look { log, at, redacts, parts })
 }
 
 /// Where the log of a space ends.

@@ -1,21 +1,21 @@
-//! Restores a data directory from a copy.
+//! Checks a copy, or restores a data directory from it.
 
-use super::folder::{MANIFEST, lock, path_of, write_sparse};
+use super::folder::{share, write_sparse};
 use super::look::end;
-use super::now;
-use crate::store::copy::files::Listed;
-use crate::store::copy::folder::{Kept, Manifest};
-use crate::support::files::{create_private_dir, sync_dir, write_durably};
+use super::manifest::FILES;
+use super::{Kept, Listed, MANIFEST, Manifest, Objects, now};
+use crate::support::files::{create_private_dir, found, sync_dir, write_durably};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The file in a space's directory that records restores, one per line.
 const RESTORED: &str = "restored";
-const PIECE: usize = 1 << 20;
+/// How often a reader of a bucket turns to the newer manifest of a running backup.
+const ROUNDS: usize = 100;
 
 /// One restore of a space.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,140 +36,162 @@ pub fn restored(space: &Path) -> Vec<Restored> {
     text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()
 }
 
-/// Restores the copy in `dir` to the empty directory `data`. Returns the defects of the copy, by file; if there are any, `data` is left empty.
-///
-/// With `is_backup`, the restore is recorded, because what the spaces did later is lost. Otherwise the copy is moved, and no longer exists.
-/// `progress` gets the number of bytes written so far.
-pub fn restore(
-    dir: &Path,
-    manifest: &Manifest,
-    data: &Path,
-    is_backup: bool,
-    progress: impl FnMut(u64),
-) -> io::Result<Vec<String>> {
-    let _held = lock(dir)?;
-    if !is_backup {
-        fs::remove_file(dir.join(MANIFEST))?;
-        return place_all(None, manifest, data, progress, |kept, _| move_file(dir, kept, data));
-    }
-    let from = dir.canonicalize().unwrap_or_else(|_| dir.to_owned()).display().to_string();
-    place_all(Some(&from), manifest, data, progress, |kept, come| match !kept.blake3.is_empty() {
-        true => copy_file(dir, kept, data, come),
-        // The objects of a bucket were copied into this folder.
-        false => join_pieces(kept, data, come, |name| fs::read(dir.join(name))),
-    })
+/// A copy that is read.
+pub struct Stored {
+    from: From,
+    /// Its path or address.
+    name: String,
+    /// What it contains. A running backup may replace that of a bucket by a newer one.
+    pub manifest: Manifest,
 }
 
-/// Makes a file from the objects of a bucket, and checks their hashes.
-pub(super) fn join_pieces(
-    kept: &Kept,
-    data: &Path,
-    come: &mut dyn FnMut(u64),
-    mut get: impl FnMut(&str) -> io::Result<Vec<u8>>,
-) -> io::Result<()> {
-    let (file, mut at) = (create(kept, data)?, 0);
-    for (hash, _) in &kept.pieces {
-        let bytes = get(&format!("files/{hash}"))?;
-        if *blake3::hash(&bytes).to_hex() != **hash {
-            return Err(io::Error::other(format!("files/{hash} does not match its hash")));
+enum From {
+    Folder { dir: PathBuf, _lock: Option<File> },
+    Bucket(Box<dyn Objects>),
+}
+
+impl From {
+    fn get(&mut self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        match self {
+            From::Folder { dir, .. } => found(fs::read(dir.join(name))),
+            From::Bucket(objects) => Ok(objects.get(name)?.map(|(bytes, _)| bytes)),
         }
-        write_sparse(&file, &bytes, at)?;
-        at += bytes.len() as u64;
-        come(bytes.len() as u64);
-    }
-    if at == kept.listed.data {
-        pad(&file, kept)
-    } else {
-        Err(io::Error::other("its objects have another length"))
     }
 }
 
-fn create(kept: &Kept, data: &Path) -> io::Result<File> {
-    let to = data.join(&kept.listed.path);
-    create_private_dir(to.parent().unwrap_or(data))?;
-    OpenOptions::new().create_new(true).write(true).mode(0o600).open(&to)
-}
+impl Stored {
+    /// That in a folder, which may be read-only; `None` if no copy was finished there.
+    pub fn folder(dir: &Path) -> io::Result<Option<Stored>> {
+        let name = dir.canonicalize().unwrap_or_else(|_| dir.to_owned()).display().to_string();
+        Stored::open(From::Folder { dir: dir.to_owned(), _lock: share(dir)? }, name)
+    }
 
-/// Places each file. `from` names a backup.
-pub(super) fn place_all(
-    from: Option<&str>,
-    manifest: &Manifest,
-    data: &Path,
-    mut progress: impl FnMut(u64),
-    mut place: impl FnMut(&Kept, &mut dyn FnMut(u64)) -> io::Result<()>,
-) -> io::Result<Vec<String>> {
-    create_private_dir(data)?;
-    let _data = crate::store::home::lock(data).map_err(io::Error::other)?;
-    let mut wrong = Vec::new();
-    let mut done = 0;
-    // The token is written last, when everything else is complete: no node starts without it.
-    let (token, others): (Vec<_>, Vec<_>) =
-        manifest.files.iter().partition(|kept| kept.listed.path == "token");
-    for kept in others.into_iter().chain(token) {
-        if !wrong.is_empty() && kept.listed.path == "token" {
-            continue;
+    /// The same in a bucket.
+    pub fn bucket(objects: Box<dyn Objects>) -> io::Result<Option<Stored>> {
+        let name = objects.url().trim_end_matches('/').to_owned();
+        Stored::open(From::Bucket(objects), name)
+    }
+
+    fn open(mut from: From, name: String) -> io::Result<Option<Stored>> {
+        let manifest = from.get(MANIFEST)?.map(|text| Manifest::parse(&text, &name)).transpose()?;
+        Ok(manifest.map(|manifest| Stored { from, name, manifest }))
+    }
+
+    /// Compares every file with its hash, and returns the defects. `progress` gets the number of bytes so far.
+    pub fn verify(&mut self, progress: impl FnMut(u64)) -> io::Result<Vec<String>> {
+        self.read_all(progress, |_, _| Ok(()))
+    }
+
+    /// Gives each whole object to `take`, the shortest first, because a running backup replaces those soonest.
+    fn read_all(
+        &mut self,
+        mut progress: impl FnMut(u64),
+        mut take: impl FnMut(&str, Vec<u8>) -> io::Result<()>,
+    ) -> io::Result<Vec<String>> {
+        let mut taken = BTreeSet::new();
+        for _ in 0..ROUNDS {
+            let files = self.manifest.files.iter();
+            let mut all: Vec<_> =
+                files.flat_map(|kept| kept.objects().into_iter().map(move |it| (it, kept))).collect();
+            all.sort_by_key(|(object, _)| object.len);
+            let (mut done, mut wrong) = (0, BTreeSet::new());
+            for (object, kept) in all {
+                if !taken.contains(&object.name) {
+                    match object.check(self.from.get(&object.name)?) {
+                        Ok(bytes) => take(&object.name, bytes).map(|()| _ = taken.insert(object.name))?,
+                        Err(why) => _ = wrong.insert(format!("{}: {why}", kept.listed.path)),
+                    }
+                }
+                done += object.len;
+                progress(done);
+            }
+            let text = if wrong.is_empty() { None } else { self.from.get(MANIFEST)? };
+            match text.map(|text| Manifest::parse(&text, &self.name)).transpose()? {
+                Some(newer) if newer != self.manifest => self.manifest = newer,
+                _ => return Ok(Vec::from_iter(wrong)),
+            }
         }
-        let come = &mut |bytes| {
-            done += bytes;
-            progress(done);
+        Err(io::Error::other("a running backup replaces its objects too fast; stop it for a moment"))
+    }
+
+    /// Restores the copy to a directory without data. Returns its defects; if there are any, the directory stays as it was.
+    ///
+    /// The restore is recorded, because what the spaces did later is lost.
+    pub fn restore(&mut self, data: &Path, progress: impl FnMut(u64)) -> io::Result<Vec<String>> {
+        create_private_dir(&data.join(FILES))?;
+        let _data = crate::store::home::lock(data).map_err(io::Error::other)?;
+        let stage = |name: &str, bytes: Vec<u8>| {
+            let file = OpenOptions::new()
+                .create(true)
+                .truncate(true)
+                .write(true)
+                .mode(0o600)
+                .open(data.join(name))?;
+            write_sparse(&file, &bytes, 0).and_then(|()| file.set_len(bytes.len() as u64))
         };
-        if let Err(why) = place(kept, come) {
-            wrong.push(format!("{}: {why}", kept.listed.path));
+        let restored = self.read_all(progress, stage).and_then(|wrong| match wrong.is_empty() {
+            true => place_all(data, &self.manifest, data, Some(&self.name)).map(|()| wrong),
+            false => Ok(wrong),
+        });
+        fs::remove_dir_all(data.join(FILES))?;
+        if !restored.as_ref().is_ok_and(Vec::is_empty) {
+            let tops = self.manifest.files.iter().filter_map(|kept| kept.listed.path.split('/').next());
+            for path in tops.chain(["lock"]).map(|top| data.join(top)) {
+                found(if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) })?;
+            }
         }
+        restored
     }
+}
+
+/// Moves the copy in a folder to the empty directory `data`. Returns its defects.
+pub(crate) fn unpack(dir: &Path, data: &Path) -> io::Result<Vec<String>> {
+    let mut copy = Stored::folder(dir)?.ok_or_else(|| io::Error::other("nothing was copied"))?;
+    let wrong = copy.verify(|_| {})?;
+    fs::remove_file(dir.join(MANIFEST))?;
     if wrong.is_empty() {
-        if let Some(from) = from {
-            note(from, manifest, data)?;
-        }
-        flush(manifest, data)?;
-    } else {
-        for entry in fs::read_dir(data)? {
-            let path = entry?.path();
-            if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }
-        }
+        place_all(dir, &copy.manifest, data, None)?;
     }
     Ok(wrong)
 }
 
-/// Checks the hash of one file and moves it.
-fn move_file(dir: &Path, kept: &Kept, data: &Path) -> io::Result<()> {
-    let (from, to) = (path_of(dir, kept), data.join(&kept.listed.path));
+/// Makes the files of a data directory from checked objects in `dir`, which it uses up. `from` names a backup.
+fn place_all(dir: &Path, manifest: &Manifest, data: &Path, from: Option<&str>) -> io::Result<()> {
+    let mut uses = HashMap::<_, usize>::new();
+    manifest
+        .files
+        .iter()
+        .flat_map(Kept::objects)
+        .for_each(|object| *uses.entry(object.name).or_default() += 1);
+    // The token is written last, when everything else is complete: no node starts without it.
+    let (token, others): (Vec<_>, Vec<_>) =
+        manifest.files.iter().partition(|kept| kept.listed.path == "token");
+    others.into_iter().try_for_each(|kept| place(dir, kept, data, &mut uses))?;
+    from.iter().try_for_each(|from| note(from, manifest, data))?;
+    token.into_iter().try_for_each(|kept| place(dir, kept, data, &mut uses))?;
+    flush(manifest, data)
+}
+
+/// Each object goes with its last use, so that the disk need not hold all twice.
+fn place(dir: &Path, kept: &Kept, data: &Path, uses: &mut HashMap<String, usize>) -> io::Result<()> {
+    let (to, mut at) = (data.join(&kept.listed.path), 0);
     create_private_dir(to.parent().unwrap_or(data))?;
-    let file = OpenOptions::new().read(true).write(true).open(&from)?;
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader((&file).take(kept.listed.data))?;
-    finish(&file, kept, &hasher)?;
-    fs::rename(from, to)
-}
-
-/// Copies one file and checks its hash.
-fn copy_file(dir: &Path, kept: &Kept, data: &Path, come: &mut dyn FnMut(u64)) -> io::Result<()> {
-    let mut from = File::open(path_of(dir, kept)).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => io::Error::other(format!("files/{} is missing", kept.stored)),
-        _ => error,
-    })?;
-    let file = create(kept, data)?;
-    let (mut hasher, mut at, mut bytes) = (blake3::Hasher::new(), 0, vec![0; PIECE]);
-    while at < kept.listed.data {
-        let most = (kept.listed.data - at).min(PIECE as u64) as usize;
-        let read = from.read(&mut bytes[..most])?;
-        if read == 0 {
-            break;
+    let open = || OpenOptions::new().create(true).truncate(false).write(true).mode(0o600).open(&to);
+    for object in kept.objects() {
+        let from = dir.join(&object.name);
+        let is_last = uses.get_mut(&object.name).is_none_or(|left| std::mem::replace(left, *left - 1) == 1);
+        if at == 0 && is_last {
+            fs::rename(from, &to)?;
+        } else {
+            write_sparse(&open()?, &fs::read(&from)?, at)?;
+            is_last.then(|| fs::remove_file(from)).transpose()?;
         }
-        hasher.update(&bytes[..read]);
-        write_sparse(&file, &bytes[..read], at)?;
-        at += read as u64;
-        come(read as u64);
+        at += object.len;
     }
-    finish(&file, kept, &hasher)
-}
-
-/// Checks the hash of a file, and completes it.
-fn finish(file: &File, kept: &Kept, hasher: &blake3::Hasher) -> io::Result<()> {
-    if *hasher.finalize().to_hex() != *kept.blake3 {
-        return Err(io::Error::other(format!("files/{} does not match its hash", kept.stored)));
+    match at == kept.listed.data {
+        true => pad(&open()?, kept),
+        false => Err(io::Error::other(format!("the objects of {} have another length", kept.listed.path))),
     }
-    pad(file, kept)
 }
 
 /// Writes the zeros with which a log reserves room after its data, and flushes the file.
@@ -178,7 +200,7 @@ fn pad(mut file: &File, kept: &Kept) -> io::Result<()> {
     // Zeros at the end of the data were left out as well.
     file.set_len(data)?;
     file.seek(SeekFrom::Start(data))?;
-    io::copy(&mut io::repeat(0).take(bytes - data), &mut file)?;
+    io::copy(&mut io::repeat(0).take(bytes.saturating_sub(data)), &mut file)?;
     file.sync_all()
 }
 
@@ -188,7 +210,12 @@ fn note(from: &str, manifest: &Manifest, data: &Path) -> io::Result<()> {
         let folder = data.join("spaces").join(&space.space);
         add(
             &folder,
-            Restored { index: space.index, taken: manifest.taken, at: now(), from: from.to_owned() },
+            Restored {
+                index: space.index,
+                taken: space.taken.unwrap_or(manifest.taken),
+                at: now(),
+                from: from.to_owned(),
+            },
         )?;
         crate::store::damage::repairs::add(
             &folder,

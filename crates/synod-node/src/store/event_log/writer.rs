@@ -21,7 +21,8 @@ const BUFFER_MAX: usize = 64 << 20;
 #[derive(Debug)]
 pub struct Writer {
     dir: PathBuf,
-    file: Option<File>,
+    /// The newest file. It is opened for each write, so that an idle space needs no descriptor.
+    file: Option<PathBuf>,
     /// The valid length of the file in bytes.
     length: u64,
     /// The size of all other files in bytes.
@@ -56,10 +57,9 @@ impl Writer {
             }
             match end_of(&path)? {
                 (end, Some(tail)) => {
-                    let file = File::options().write(true).open(&path)?;
-                    file.set_len(end)?;
+                    File::options().write(true).open(&path)?.set_len(end)?;
                     (writer.file, writer.length, writer.tail, writer.written) =
-                        (Some(file), end, tail, tail.1);
+                        (Some(path), end, tail, tail.1);
                 }
                 _ => std::fs::remove_file(&path)?,
             }
@@ -137,8 +137,8 @@ impl Writer {
         if self.length >= FILE_MAX || self.file.is_none() {
             self.begin_file()?;
         }
-        let Some(file) = &self.file else { return Ok(()) };
-        file.write_all_at(&self.buffer, self.length)?;
+        let Some(path) = &self.file else { return Ok(()) };
+        File::options().write(true).open(path)?.write_all_at(&self.buffer, self.length)?;
         self.length += self.buffer.len() as u64;
         self.written = self.tail.1;
         self.buffer.clear();
@@ -151,10 +151,10 @@ impl Writer {
         let Some(first) = self.buffer.get(16..24) else { return Ok(()) };
         let first = u64::from_le_bytes(first.try_into().unwrap_or_default());
         let path = path_of(&self.dir, first);
-        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&path)?;
         file.write_all_at(&[&MAGIC[..], &first.to_le_bytes()].concat(), 0)?;
         self.older += self.length;
-        (self.file, self.length) = (Some(file), START);
+        (self.file, self.length) = (Some(path), START);
         Ok(())
     }
 }

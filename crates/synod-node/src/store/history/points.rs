@@ -53,6 +53,11 @@ impl Points {
         self.known.get(after.checked_sub(1)?).copied()
     }
 
+    /// The first point after an index.
+    pub fn after(&self, index: u64) -> Option<(u64, u64)> {
+        self.known.get(self.known.partition_point(|(at, _)| *at <= index)).copied()
+    }
+
     /// The last point at or before a position: (index, position).
     pub fn before_position(&self, position: u64) -> Option<(u64, u64)> {
         let after = self.known.partition_point(|(_, at)| *at <= position);

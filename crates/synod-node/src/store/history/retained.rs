@@ -181,6 +181,19 @@ impl Retained {
     }
 }
 
+/// Whether the content of a file matches its checksums.
+pub(crate) fn is_whole(mut bytes: &[u8]) -> bool {
+    let mut check = || {
+        let (magic, count, crc) = of_triple(bytes.split_off(..TRIPLE)?.first_chunk()?);
+        let rows = bytes.split_off(..count as usize * TRIPLE)?;
+        let mut blocks = rows.as_chunks().0.iter().map(of_triple);
+        let mut fits =
+            |(_, len, crc)| bytes.split_off(..len as usize).is_some_and(|block| crc32c(block) == crc);
+        Some(magic.to_le_bytes() == *MAGIC && crc32c(rows) == crc && blocks.all(&mut fits))
+    };
+    check() == Some(true)
+}
+
 /// The first block that ends after an index; `None` for damage.
 fn read(file: &File, index: u64) -> Option<Vec<Placed>> {
     let size = file.metadata().ok()?.len();
@@ -241,7 +254,7 @@ mod tests {
             flipped[bit / 8] ^= 1 << (bit % 8);
             for damaged in [&flipped, &whole[..bit / 8]] {
                 std::fs::write(files.path(&(5..40)), damaged).unwrap();
-                assert!(firsts(&files).is_err(), "bit {bit}");
+                assert!(firsts(&files).is_err() && !is_whole(damaged), "bit {bit}");
             }
         }
     }

@@ -11,7 +11,7 @@
 //! Their output follows from the log alone, and not from the event log next to it.
 
 mod anchors;
-mod reader;
+pub mod reader;
 pub(crate) mod replay;
 pub(crate) mod request;
 mod show;

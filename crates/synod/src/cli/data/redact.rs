@@ -102,7 +102,12 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         }
         unreached
             .iter()
-            .filter(|_| !place.json && (findings.unexplained.is_some() || !findings.shared.is_empty()))
+            .filter(|_| {
+                !place.json
+                    && (findings.unexplained.is_some()
+                        || !findings.shared.is_empty()
+                        || !findings.unread.is_empty())
+            })
             .for_each(|what| eprintln!("not erased: {what}"));
         return Err(Failure::nothing(format!("{}; list requests with: synod log show", which.none())));
     }
@@ -287,6 +292,13 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
     if !blobs.is_empty() {
         all.push(format!("the blobs that they mention: {}; erase those with --blob", named(blobs)));
     }
+    all.extend(findings.unread.iter().map(|(indexes, damage)| {
+        format!(
+            "what only the requests {} to {} tell of, which were not searched: {damage}",
+            indexes.start(),
+            indexes.end()
+        )
+    }));
     all.extend(findings.unexplained.map(|index| format!(
         "what was deleted before index {index}, as far as it is not trimmed yet; find it with --containing"
     )));

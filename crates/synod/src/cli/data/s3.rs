@@ -1,35 +1,38 @@
-//! The objects below `s3://BUCKET/PREFIX`, at Amazon or any compatible server. The `AWS_*` variables say where and as whom.
+//! The objects below `s3://BUCKET/PREFIX`, at Amazon or a compatible server. The `AWS_*` variables say where and as whom.
+
+mod line;
 
 use crate::cli::common::exit::Failure;
 use crate::cli::common::runtime::runtime;
 use crate::cli::show;
-use http_body_util::{BodyExt, Full};
-use hyper::body::Bytes;
-use hyper::{Method, Request, Response, StatusCode};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::{Client, connect::HttpConnector};
-use rustls::pki_types::{CertificateDer, pem::PemObject};
-use rusty_s3::actions::ListObjectsV2;
-use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
+use futures_util::TryStreamExt;
+use line::{Line, Trouble};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
+use object_store::path::Path;
+use object_store::{ObjectStore, ObjectStoreExt, PutMode, PutPayload, RetryConfig, UpdateVersion};
 use std::io::{self, ErrorKind};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 use synod_node::node::copy::{Objects, Write};
 use tokio::runtime::Runtime;
 
-/// How long a request is repeated, and how long one may take: 8 MiB at half a megabit a second.
+/// How long a request is repeated.
 const PATIENCE: Duration = Duration::from_secs(60);
-const TIMEOUT: Duration = Duration::from_secs(150);
-/// How long a signature is valid.
-const SIGNED: Duration = Duration::from_secs(900);
+/// Each of these groups of variables is a source of keys. All but the first renew them. The role of a machine is used only by name.
+const SOURCES: [&[&str]; 5] = [
+    &["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"],
+    &["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN"],
+    &["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"],
+    &["AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"],
+    &["AWS_METADATA_ENDPOINT"],
+];
 
 /// A prefix in a bucket.
-pub struct S3 {
+struct S3 {
     url: String,
-    prefix: String,
-    bucket: Bucket,
-    credentials: Credentials,
-    http: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    prefix: Path,
+    region: String,
+    store: AmazonS3,
+    line: Line,
     runtime: Runtime,
 }
 
@@ -40,148 +43,126 @@ fn variable(names: &[&str]) -> Option<String> {
 /// The objects that a word of the command line names; `None` for a folder.
 pub fn named(word: &str) -> Result<Option<Box<dyn Objects>>, Failure> {
     let Some(rest) = word.strip_prefix("s3://") else { return Ok(None) };
-    let (name, prefix) =
-        rest.split_once('/').map_or((rest, ""), |(name, prefix)| (name, prefix.trim_matches('/')));
-    let is_odd = |part: &str| matches!(part, "" | "." | "..");
-    if is_odd(name)
-        || !name.bytes().all(|it| it.is_ascii_alphanumeric() || b".-_".contains(&it))
-        || !prefix.is_empty() && prefix.split('/').any(is_odd)
-    {
-        return Err(Failure::usage(format!("`{word}` is no address of a bucket; write s3://BUCKET/PREFIX")));
+    let (name, prefix) = rest.split_once('/').unwrap_or((rest, ""));
+    let is_plain = name.starts_with(|it: char| it.is_ascii_alphanumeric())
+        && name.bytes().all(|it| it.is_ascii_alphanumeric() || b".-_".contains(&it));
+    let prefix = Path::parse(prefix.trim_matches('/')).ok().filter(|_| is_plain);
+    let prefix = prefix.ok_or_else(|| {
+        Failure::usage(format!("`{word}` is no address of a bucket; write s3://BUCKET/PREFIX"))
+    })?;
+    if !SOURCES.iter().any(|names| names.iter().all(|name| variable(&[name]).is_some())) {
+        return Err(Failure::usage(format!(
+            "no credentials for {word}; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the variables of a role"
+        )));
     }
-    let credentials = match ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
-        .map(|name| variable(&[name]))
-    {
-        [Some(key), Some(secret), Some(token)] => Credentials::new_with_token(key, secret, token),
-        [Some(key), Some(secret), None] => Credentials::new(key, secret),
-        _ => {
-            return Err(Failure::usage(format!(
-                "no credentials for {word}; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, which `aws configure export-credentials --format env` prints for a profile"
-            )));
-        }
-    };
-    let prefix = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
-    let http = Client::builder(hyper_util::rt::TokioExecutor::new()).build(connector()?);
-    Ok(Some(Box::new(S3 {
-        url: word.to_owned(),
-        prefix,
-        bucket: bucket(name)?,
-        credentials,
-        http,
-        runtime: runtime()?,
-    })))
+    let region = variable(&["AWS_REGION", "AWS_DEFAULT_REGION"]).unwrap_or_else(|| "us-east-1".to_owned());
+    let line = Line::new()?;
+    let store = builder(name, &region)?.with_http_connector(line.clone()).build();
+    let store = store.map_err(|error| Failure::usage(format!("{error}; check the AWS_* variables")))?;
+    Ok(Some(Box::new(S3 { url: word.to_owned(), prefix, region, store, line, runtime: runtime()? })))
 }
 
-fn bucket(name: &str) -> Result<Bucket, Failure> {
-    let region = variable(&["AWS_REGION", "AWS_DEFAULT_REGION"]).unwrap_or_else(|| "us-east-1".to_owned());
+fn builder(name: &str, region: &str) -> Result<AmazonS3Builder, Failure> {
+    // An empty variable counts as missing.
+    let settings = std::env::vars_os().filter_map(|(key, _)| {
+        let key = key.into_string().ok().filter(|key| key.starts_with("AWS_"))?;
+        Some((key.to_ascii_lowercase().parse().ok()?, variable(&[&key])?))
+    });
     let own = variable(&["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]);
     // The certificate of Amazon does not cover a name with dots.
-    let style = if own.is_some() || name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
-    let endpoint = own.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
-    let parsed = format!("{}/", endpoint.trim_end_matches('/')).parse().ok();
-    parsed.and_then(|url| Bucket::new(url, style, name.to_owned(), region).ok()).ok_or_else(|| {
-        Failure::usage(format!(
-            "`{endpoint}` is no address of a server; set AWS_ENDPOINT_URL to one like https://HOST:PORT"
-        ))
-    })
-}
-
-fn connector() -> Result<HttpsConnector<HttpConnector>, Failure> {
-    let mut roots = rustls::RootCertStore::empty();
-    roots.add_parsable_certificates(match variable(&["AWS_CA_BUNDLE"]) {
-        Some(path) => CertificateDer::pem_file_iter(&path).and_then(Iterator::collect).map_err(|error| {
-            Failure::usage(format!("cannot read the certificates in {path}: {error}; check AWS_CA_BUNDLE"))
-        })?,
-        None => rustls_native_certs::load_native_certs().certs,
-    });
-    let tls = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-    let tls = tls.with_safe_default_protocol_versions().map_err(io::Error::other)?;
-    let tls = tls.with_root_certificates(roots).with_no_client_auth();
-    Ok(HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().build())
-}
-
-/// The text of an element of an error.
-fn element<'a>(answer: &'a Response<Bytes>, name: &str) -> &'a str {
-    let inside =
-        || std::str::from_utf8(answer.body()).ok()?.split_once(&format!("<{name}>"))?.1.split('<').next();
-    answer.status().is_success().then_some("").or_else(inside).unwrap_or_default()
-}
-
-fn header(answer: &Response<Bytes>, name: &str) -> Option<String> {
-    Some(answer.headers().get(name)?.to_str().ok()?.to_owned())
-}
-
-fn may_pass(answer: &Response<Bytes>) -> bool {
-    matches!(answer.status().as_u16(), 408 | 429 | 500 | 502..=504)
-        || matches!(
-            element(answer, "Code"),
-            "RequestTimeout" | "ConditionalRequestConflict" | "OperationAborted"
-        )
+    let is_virtual = variable(&["AWS_VIRTUAL_HOSTED_STYLE_REQUEST"])
+        .map_or(own.is_none() && !name.contains('.'), |it| it.eq_ignore_ascii_case("true"));
+    let server = own.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
+    let host = if is_virtual { format!("://{name}.") } else { "://".to_owned() };
+    let endpoint = server.trim_end_matches('/').replacen("://", &host, 1);
+    if !endpoint.parse::<hyper::Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
+        return Err(Failure::usage(format!(
+            "`{server}` is no address of a server; set AWS_ENDPOINT_URL to one like https://HOST:PORT"
+        )));
+    }
+    Ok(settings
+        .fold(AmazonS3Builder::new(), |builder, (key, value)| builder.with_config(key, value))
+        .with_bucket_name(name)
+        .with_region(region)
+        .with_config(object_store::aws::AmazonS3ConfigKey::S3Endpoint, endpoint)
+        .with_virtual_hosted_style_request(is_virtual)
+        // Object Lock demands one, and the server then refuses an upload that was damaged on its way.
+        .with_checksum_algorithm(Checksum::SHA256)
+        .with_disable_bulk_delete(true)
+        .with_retry(RetryConfig { max_retries: 0, ..RetryConfig::default() }))
 }
 
 impl S3 {
-    async fn once(
-        &self,
-        request: Request<Full<Bytes>>,
-    ) -> Result<Response<Bytes>, Box<dyn std::error::Error>> {
-        let (head, body) = self.http.request(request).await?.into_parts();
-        Ok(Response::from_parts(head, body.collect().await?.to_bytes()))
+    fn path(&self, name: &str) -> Path {
+        self.prefix.parts().chain(name.split('/').map(Into::into)).collect()
     }
 
-    /// Sends a request until it has an answer that another try would not change.
-    fn send<'a>(
+    /// Makes a request until it has an answer that another try would not change. `Err` is one of the `expected` statuses.
+    fn send<T>(
         &self,
-        method: Method,
-        mut action: impl S3Action<'a>,
-        body: &Bytes,
-    ) -> io::Result<Response<Bytes>> {
+        expected: &[u16],
+        request: impl AsyncFn() -> object_store::Result<T>,
+    ) -> io::Result<Result<T, u16>> {
         let (mut failing, mut pause) = (None, Duration::from_millis(100));
         loop {
-            let request = Request::builder().method(method.clone()).uri(action.sign(SIGNED).as_str());
-            let request = action
-                .headers_mut()
-                .iter()
-                .fold(request, |request, (name, value)| request.header(name, value));
-            let request = request.body(Full::new(body.clone())).map_err(io::Error::other)?;
-            let why = match self
-                .runtime
-                .block_on(async { tokio::time::timeout(TIMEOUT, self.once(request)).await? })
-            {
-                Ok(answer) if may_pass(&answer) => format!("status {}", answer.status()),
-                Ok(answer) => return Ok(answer),
-                Err(error) => std::iter::successors(Some(&*error), |it| it.source())
-                    .last()
-                    .unwrap_or(&*error)
-                    .to_string(),
+            let error = match self.runtime.block_on(request()) {
+                Ok(answer) => return Ok(Ok(answer)),
+                Err(error) => error,
             };
-            let why = format!("cannot reach {} at {}: {why}", self.url, self.bucket.base_url());
+            let why = match self.line.swap(None) {
+                Some(Trouble::Silence(why)) => why,
+                Some(Trouble::Status { status, code, .. }) if may_pass(status, &code) => {
+                    format!("status {status}")
+                }
+                Some(Trouble::Status { status, code, .. })
+                    if expected.contains(&status) && code != "NoSuchBucket" =>
+                {
+                    return Ok(Err(status));
+                }
+                Some(Trouble::Status { status, code, message, region }) => {
+                    let advice = self.advice(status, &code, region);
+                    let [code, message] = [code, message].map(|text| show::brief_text(&text, 200));
+                    return Err(io::Error::other(format!(
+                        "{} answers {status} {code} ({message}); {advice}",
+                        self.url
+                    )));
+                }
+                None => {
+                    let error = show::brief_text(&error.to_string(), 300);
+                    return Err(io::Error::other(format!(
+                        "cannot use {}: {error}; check the AWS_* variables",
+                        self.url
+                    )));
+                }
+            };
+            let why = format!("cannot reach {}: {why}", self.url);
             if failing.get_or_insert_with(Instant::now).elapsed() > PATIENCE {
                 return Err(io::Error::new(ErrorKind::TimedOut, why));
             }
             if pause == Duration::from_millis(400) {
-                eprintln!("{why}; retrying");
+                show::note(format!("{why}; retrying"));
             }
             std::thread::sleep(pause);
             pause = (pause * 2).min(Duration::from_secs(5));
         }
     }
 
-    fn accepted(&self, answer: Response<Bytes>) -> io::Result<Response<Bytes>> {
-        let region = header(&answer, "x-amz-bucket-region").filter(|region| region != self.bucket.region());
-        let advice = match (answer.status().as_u16(), region) {
-            (200..300, _) => return Ok(answer),
-            (_, Some(region)) => format!("set AWS_REGION={region}"),
-            (404, _) => "create the bucket first".to_owned(),
+    fn advice(&self, status: u16, code: &str, region: Option<String>) -> String {
+        match (status, code, region.filter(|region| *region != self.region)) {
+            (.., Some(region)) => format!("set AWS_REGION={region}"),
+            (404, ..) => "create the bucket first".to_owned(),
+            (_, "ExpiredToken", _) => {
+                "use permanent keys, or the variables of a role, whose keys are renewed".to_owned()
+            }
             _ => "check the AWS_* variables, and that the key may list, get, put and delete objects there"
                 .to_owned(),
-        };
-        let [code, message] = ["Code", "Message"].map(|name| show::brief_text(element(&answer, name), 200));
-        Err(io::Error::other(format!(
-            "{} answers {} {code} ({message}); {advice}",
-            self.url,
-            answer.status().as_u16()
-        )))
+        }
     }
+}
+
+fn may_pass(status: u16, code: &str) -> bool {
+    matches!(status, 408 | 429 | 500 | 502..=504)
+        || matches!(code, "RequestTimeout" | "ConditionalRequestConflict" | "OperationAborted")
 }
 
 impl Objects for S3 {
@@ -189,71 +170,50 @@ impl Objects for S3 {
         &self.url
     }
 
-    fn list(&mut self) -> io::Result<Vec<(String, u64)>> {
-        let (mut all, mut next) = (Vec::new(), None::<String>);
-        loop {
-            let mut list = self.bucket.list_objects_v2(Some(&self.credentials));
-            list.with_prefix(&*self.prefix);
-            // Servers differ in how they encode a space.
-            list.query_mut().remove("encoding-type");
-            next.into_iter().for_each(|token| list.with_continuation_token(token));
-            let answer = self.accepted(self.send(Method::GET, list, &Bytes::new())?)?;
-            let page =
-                ListObjectsV2::parse_response(&String::from_utf8_lossy(answer.body())).map_err(|error| {
-                    io::Error::other(format!(
-                        "cannot read the list of {}: {error}; check AWS_ENDPOINT_URL",
-                        self.url
-                    ))
-                })?;
-            all.extend(
-                page.contents
-                    .iter()
-                    .filter_map(|it| Some((it.key.strip_prefix(&self.prefix)?.to_owned(), it.size))),
-            );
-            next = page.next_continuation_token.filter(|token| !token.is_empty());
-            if next.is_none() {
-                return Ok(all);
-            }
-        }
+    fn list(&mut self) -> io::Result<Vec<(String, String)>> {
+        let all =
+            self.send(&[], async || self.store.list(Some(&self.prefix)).try_collect::<Vec<_>>().await)?;
+        let named = all.into_iter().flatten().filter_map(|object| {
+            let name: Path = object.location.prefix_match(&self.prefix)?.collect();
+            Some((name.to_string(), object.e_tag.unwrap_or_default()))
+        });
+        Ok(named.collect())
     }
 
     fn get(&mut self, name: &str) -> io::Result<Option<(Vec<u8>, String)>> {
-        let key = self.prefix.clone() + name;
-        let answer =
-            self.send(Method::GET, self.bucket.get_object(Some(&self.credentials), &key), &Bytes::new())?;
-        if answer.status() == StatusCode::NOT_FOUND && element(&answer, "Code") != "NoSuchBucket" {
-            return Ok(None);
-        }
-        self.accepted(answer)
-            .map(|answer| Some((answer.body().to_vec(), header(&answer, "etag").unwrap_or_default())))
+        let get = async || {
+            let object = self.store.get(&self.path(name)).await?;
+            let version = object.meta.e_tag.clone().unwrap_or_default();
+            Ok((object.bytes().await?.to_vec(), version))
+        };
+        Ok(self.send(&[404], get)?.ok())
     }
 
     fn put(&mut self, name: &str, bytes: Vec<u8>, write: Write<'_>) -> io::Result<Option<String>> {
-        let (key, bytes) = (self.prefix.clone() + name, Bytes::from(bytes));
-        let mut put = self.bucket.put_object(Some(&self.credentials), &key);
-        match write {
-            Write::Always => {}
-            Write::IfNew => put.headers_mut().insert("if-none-match", "*"),
-            Write::IfStill(version) => put.headers_mut().insert("if-match", version),
-        }
-        let answer = self.send(Method::PUT, put, &bytes)?;
-        match (answer.status(), write) {
-            (StatusCode::PRECONDITION_FAILED, _) | (StatusCode::NOT_FOUND, Write::IfStill(_)) => Ok(None),
-            // Some servers know no conditions.
-            (StatusCode::NOT_IMPLEMENTED, Write::IfNew | Write::IfStill(_)) => {
-                self.put(name, bytes.into(), Write::Always)
-            }
-            _ => self.accepted(answer).map(|answer| Some(header(&answer, "etag").unwrap_or_default())),
-        }
+        let bytes = PutPayload::from(bytes);
+        let put = |mode: PutMode| {
+            let expected = if mode == PutMode::Overwrite { &[][..] } else { &[304, 404, 412, 501] };
+            self.send(expected, async || {
+                self.store.put_opts(&self.path(name), bytes.clone(), mode.clone().into()).await
+            })
+        };
+        let update =
+            |tag: &str| put(PutMode::Update(UpdateVersion { e_tag: Some(tag.to_owned()), version: None }));
+        let answer = match write {
+            Write::Always => put(PutMode::Overwrite)?,
+            Write::IfNew => put(PutMode::Create)?,
+            // Ceph sends an ETag in quotes, but matches it only without them.
+            Write::IfStill(tag) => match update(tag)? {
+                Err(412) if tag.contains('"') => update(tag.trim_matches('"'))?,
+                answer => answer,
+            },
+        };
+        // Backblaze knows no conditions. The caller has just read the object.
+        let answer = if matches!(answer, Err(501)) { put(PutMode::Overwrite)? } else { answer };
+        Ok(answer.ok().map(|put| put.e_tag.unwrap_or_default()))
     }
 
     fn delete(&mut self, name: &str) -> io::Result<()> {
-        let key = self.prefix.clone() + name;
-        let answer = self.send(
-            Method::DELETE,
-            self.bucket.delete_object(Some(&self.credentials), &key),
-            &Bytes::new(),
-        )?;
-        if answer.status() == StatusCode::NOT_FOUND { Ok(()) } else { self.accepted(answer).map(drop) }
+        self.send(&[404], async || self.store.delete(&self.path(name)).await).map(drop)
     }
 }

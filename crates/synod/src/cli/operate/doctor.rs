@@ -39,6 +39,9 @@ const CLOCK_FAR_MS: u64 = 2_000;
 /// A certificate that expires sooner should have been renewed: 14 days, in milliseconds.
 const RENEW_MS: u64 = 14 * 86_400_000;
 
+/// A nightly backup of this age has failed at least once: two days, in milliseconds.
+const BACKUP_OLD_MS: u64 = 2 * 86_400_000;
+
 /// Defines the command.
 pub fn command() -> Command {
     Command::new("doctor")
@@ -314,6 +317,7 @@ async fn node(place: &Place) -> Vec<Line> {
     lines.extend(
         crate::cli::operate::doctor::last_restore(&synod, &place.space).await.map(|told| ok("backup", told)),
     );
+    lines.push(backup(last_backup(&synod).await, time::now()));
     let cluster = super::copies::cluster(&synod).await.unwrap_or_default();
     lines.extend(super::cluster::status::summary(&cluster).map(|summary| match summary {
         (text, true) => ok("cluster", text),
@@ -390,6 +394,23 @@ fn clock(node: u64, here: u64) -> Line {
     }
 }
 
+/// When the last complete backup of a running node was taken.
+pub async fn last_backup(synod: &Synod) -> Option<u64> {
+    serde_json::from_str::<serde_json::Value>(&synod.get("/copy?last").await.ok()?).ok()?["taken"].as_u64()
+}
+
+fn backup(taken: Option<u64>, now: u64) -> Line {
+    let Some(age) = taken.map(|taken| now.saturating_sub(taken)) else {
+        return ok("backup", "this node knows of none; make one with: synod backup DIR");
+    };
+    let text = format!("the last complete one is {} old", time::span(age));
+    if age < BACKUP_OLD_MS {
+        ok("backup", text)
+    } else {
+        warn("backup", format!("{text}; check the job that makes it"))
+    }
+}
+
 /// When and from what a space of a running node was last restored; `None` if it never was.
 pub async fn last_restore(synod: &Synod, space: &str) -> Option<String> {
     let all: BTreeMap<String, Restored> =
@@ -426,6 +447,7 @@ mod tests {
         assert_eq!(certificate(days(20_000), days(20_001)).mark, Mark::Fail);
         assert_eq!(certificate(days(20_013), days(20_000)).mark, Mark::Warn);
         assert_eq!(certificate(days(20_015), days(20_000)).mark, Mark::Ok);
+        assert_eq!([1, 3].map(|age| backup(Some(0), days(age)).mark), [Mark::Ok, Mark::Warn]);
         assert_eq!(clock(10_000, 1_000).mark, Mark::Warn);
         assert_eq!(clock(1_000, 10_000).mark, Mark::Ok);
     }

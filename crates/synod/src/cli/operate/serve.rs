@@ -17,6 +17,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 use synod_api::{http, webhooks};
 use synod_node::cluster::Identity;
@@ -141,11 +142,20 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         super::nats::attach(&mut config, matches)?;
     }
     let _member = super::council::attach(&mut config, &runtime, matches, is_proxy)?;
-    let node = Arc::new(Node::open(config).map_err(start_error)?);
+    let node = Arc::new(Node::open(Config { opens_late: true, ..config }).map_err(start_error)?);
     for restart in node.restarts().iter().filter(|restart| restart.requests > 0 || restart.checkpoint > 0) {
         say(&format!("  {restart}"));
     }
-    node.not_served().iter().for_each(|(_, why)| say(&format!("  not served: {why}")));
+    let failed = node.not_served();
+    failed.iter().for_each(|(_, why)| say(&format!("  not served: {why}")));
+    let (has_ended, opening) = (Arc::new(AtomicBool::new(false)), node.clone());
+    let ended = has_ended.clone();
+    let rest = std::thread::spawn(move || {
+        opening.open_rest(|| !ended.load(Relaxed));
+        let later =
+            opening.not_served().into_iter().filter(|(name, _)| failed.iter().all(|it| it.0 != *name));
+        later.for_each(|(_, why)| say(&format!("  not served: {why}")));
+    });
     let paint = Paint::stdout();
     let scheme = if tls.is_some() { "https" } else { "http" };
     let mut listens = addr;
@@ -205,6 +215,8 @@ pub fn run(matches: &ArgMatches, is_proxy: bool) -> Result<Exit, Failure> {
         served
     });
     runtime.shutdown_background();
+    has_ended.store(true, Relaxed);
+    let _ = rest.join();
     if served.is_ok() && *renewed.borrow() {
         node.stop_for_restart();
         return Err(start_again(listens));

@@ -10,7 +10,7 @@ use crate::cli::common::pages::{Whole, ask, json_of};
 use crate::cli::common::place;
 use crate::cli::common::place::Place;
 use crate::cli::operate::copies;
-use crate::cli::operate::doctor::last_restore;
+use crate::cli::operate::doctor::{last_backup, last_restore};
 use crate::cli::show;
 use crate::cli::show::paint::Paint;
 use crate::cli::show::table::Table;
@@ -62,11 +62,11 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let usage = ask(&space, &blob::Usage {}, at).await.unwrap_or_default();
     let (rows, questions) = (fleet.rows(), questions::asked(&fleet.parked));
     let ready = ready(&synod).await;
-    let restored = last_restore(&synod, &place.space).await;
+    let (restored, backed_up) = (last_restore(&synod, &place.space).await, last_backup(&synod).await);
     let cluster = if at.is_none() { copies::cluster(&synod).await.unwrap_or_default() } else { Value::Null };
     let target = synod.target();
     if place.json {
-        let node = json!({"http": target.base, "pid": target.pid, "ready": ready, "numbers": numbers, "restored": restored});
+        let node = json!({"http": target.base, "pid": target.pid, "ready": ready, "numbers": numbers, "restored": restored, "backed_up": backed_up});
         let questions: Vec<Value> = questions.iter().map(Question::json).collect();
         let mut streams = streams.json();
         streams.insert("blobs".to_owned(), usage.json);
@@ -84,6 +84,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             reasons.iter().map(|why| format!("  {} {}\n", paint.yellow(kind), show::brief_text(why, 300))),
         );
     }
+    out.extend(backed_up.map(|at| {
+        format!("  the last complete backup is {} old\n", time::span(time::now().saturating_sub(at)))
+    }));
     if let Some(refused) = numbers.get(REFUSED).and_then(Value::as_object) {
         let all: Vec<String> = refused.iter().map(|(name, count)| format!("{name} ({count})")).collect();
         let all = show::harmless(&all.join(", "));

@@ -107,7 +107,7 @@ fn a_space_whose_holders_are_all_away_is_never_created_again_and_a_minority_reco
             assert_eq!(client.exchange("POST", "/v1/customer-0/kv/put", &[], body).unwrap().status, 503);
         }
         let listed = Client::new(&all.dirs[nth], "").exchange("GET", "/copy", &[], "").unwrap();
-        assert!(listed.is_fault() && listed.json.to_string().contains("`customer-0`"), "{listed:?}");
+        assert!(listed.json["failed"].to_string().contains("customer-0"), "{listed:?}");
         assert!(all.holders(space).is_empty());
 
         lost.push(all.running()[3]);

@@ -13,7 +13,7 @@ impl Queues {
         let rows: Vec<_> = steps.chain(signals).chain(chunks).chain(entries).collect();
         let spots: Vec<_> = rows.iter().filter_map(|(task, _, spot)| Some((*task, (*spot)?))).collect();
         let sealed = || tables.sealed.iter().map(|(_, sealed)| sealed);
-        let sealed_steps: Vec<_> = sealed().flat_map(run::Sealed::steps).map(|(_, row)| row).collect();
+        let sealed_steps: Vec<_> = sealed().flat_map(|it| it.steps(0)).map(|(_, row)| row).collect();
         assert!(
             tables.sealed.iter().all(|(task, _)| !self.is_unfinished(task) && self.run(task).children == 0)
         );
@@ -46,9 +46,7 @@ impl Queues {
         for (task, run) in tables.runs.iter() {
             assert!(tables.tasks.has(task), "the run of task {task} is deleted with it");
             assert_eq!(self.opened(task).steps_after(task, 0).count(), run.steps as usize);
-            let transcript = self.opened_transcript(task);
-            let lengths: Vec<u64> =
-                transcript.entries_after(task, 0).map(|(_, row)| row.data.len.into()).collect();
+            let lengths: Vec<u64> = self.read_entries(task, 0).map(|(_, row)| row.data.len.into()).collect();
             assert_eq!(lengths.len(), self.transcribed(task).entries as usize);
             assert_eq!(lengths.iter().sum::<u64>(), self.transcribed(task).bytes);
             assert_eq!(tables.children.under(task).count(), run.children as usize);

@@ -75,7 +75,7 @@ impl Queues {
             )));
         }
         let key_base = self.next_key_base(cx, parent, push);
-        let pushed = self.add(cx, queue, push.queue, new, key_base, out)?;
+        let pushed = self.add(cx, queue, push.queue, new, (true, key_base), out)?;
         let details = Details { child: Some(pushed.task), ..Details::default() };
         let row = StepRow::open(StepKind::Child, name, push.occurrence, cx.now()).with(details);
         let step = match replaced {

@@ -131,10 +131,10 @@ impl Queues {
         if std::mem::replace(&mut cursor.resets, resets) != resets && std::mem::take(&mut cursor.chunk) > 0 {
             records.push(cursor.record(OutputKind::Reset));
         }
-        let own = self.opened_output(task);
-        let chunks = own.chunks_after(task, u32::try_from(cursor.chunk).unwrap_or(u32::MAX));
+        let chunks = self.read_chunks(task, u32::try_from(cursor.chunk).unwrap_or(u32::MAX));
         let page = Pager::new(read.limit).weigh(chunks, |chunk| Some((chunk.1.data.len.into(), chunk)));
-        for (number, ChunkRow { data, step, inside, .. }) in page.rows {
+        for (number, row) in page.rows {
+            let ChunkRow { data, step, inside, .. } = &*row;
             cursor.chunk = number.into();
             let chunk = Some(Reference::new(data.index, data.ordinal));
             records.push(OutputShown {

@@ -8,6 +8,8 @@ use crate::codec::{Malformed, Reader, Wire, put_bytes, put_varint};
 use crate::ids::{Index, Millis};
 use std::collections::BTreeMap;
 
+const PACKED: &str = "the fold has packed them";
+
 /// The different values of a pack, in the order of their first use.
 #[derive(Default)]
 struct Values {
@@ -44,26 +46,67 @@ impl Values {
     }
 }
 
-/// The values and rows of a pack.
-struct Unpacked<'p, const N: usize>(Vec<&'p [u8]>, Vec<[u64; N]>);
+/// Reads one column of a pack.
+#[derive(Clone, Copy)]
+struct Column<'p> {
+    from: Reader<'p>,
+    value: u64,
+    rise: i64,
+    /// The further rows with this rise.
+    left: u64,
+}
+
+impl Column<'_> {
+    /// Moves on by so many rows, and returns the value there.
+    fn advance(&mut self, mut rows: u64) -> Result<u64, Malformed> {
+        while rows > 0 {
+            if self.left == 0 {
+                let rise = i64::get(&mut self.from)?;
+                (self.rise, self.left) = (rise >> 1, if rise & 1 == 1 { self.from.varint()? } else { 1 });
+            }
+            let taken = rows.min(self.left);
+            self.value = self.value.wrapping_add((self.rise as u64).wrapping_mul(taken));
+            (rows, self.left) = (rows - taken, self.left - taken);
+        }
+        Ok(self.value)
+    }
+}
+
+/// A pack that is read row by row. The first column has the numbers of the rows.
+struct Unpacked<'p, const N: usize>(Vec<&'p [u8]>, Vec<Column<'p>>, u64);
 
 impl<'p, const N: usize> Unpacked<'p, N> {
-    fn read(pack: &'p [u8]) -> Result<Self, Malformed> {
+    /// Begins after the row with this number.
+    fn after(pack: &'p [u8], after: u32) -> Result<Self, Malformed> {
         let mut from = Reader::new(pack);
         let mut listed = Reader::new(from.bytes()?);
         let values = std::iter::from_fn(|| listed.bytes().ok()).collect();
-        let mut rows = vec![[0; N]; u32::get(&mut from)? as usize];
-        for column in 0..N {
-            let (mut rest, mut last) = (rows.iter_mut(), 0u64);
-            while rest.len() > 0 {
-                let rise = i64::get(&mut from)?;
-                for row in rest.by_ref().take(if rise & 1 == 1 { from.varint()? as usize } else { 1 }) {
-                    last = last.wrapping_add_signed(rise >> 1);
-                    row[column] = last;
-                }
-            }
+        let (rows, begin) = (from.varint()?, |from| Column { from, value: 0, rise: 0, left: 0 });
+        let (mut numbers, mut skipped, mut columns) = (begin(from), 0, Vec::with_capacity(N));
+        while skipped < rows && numbers.advance(1)? <= after.into() {
+            skipped += 1;
         }
-        Ok(Unpacked(values, rows))
+        for _ in 0..N {
+            let mut column = begin(from);
+            column.advance(skipped)?;
+            columns.push(column);
+            column.advance(rows - skipped)?;
+            from = column.from;
+        }
+        Ok(Unpacked(values, columns, rows - skipped))
+    }
+
+    /// The rows after a number, each made when it is read.
+    fn rows<T>(
+        pack: &'p [u8],
+        after: u32,
+        make: impl Fn(&Self, [u64; N]) -> Result<T, Malformed>,
+    ) -> impl Iterator<Item = T> {
+        let mut all = Self::after(pack, after).expect(PACKED);
+        (0..all.2).map(move |_| {
+            let numbers = std::array::from_fn(|nth| all.1[nth].advance(1).expect(PACKED));
+            make(&all, numbers).expect(PACKED)
+        })
     }
 
     fn value<T: Wire<'p>>(&self, number: u64) -> Result<T, Malformed> {
@@ -125,11 +168,10 @@ pub(super) fn steps(steps: &[(u32, StepRow)], base: Millis) -> Box<[u8]> {
     values.with(&rows)
 }
 
-pub(super) fn steps_of(pack: &[u8], base: Millis) -> Result<Vec<(u32, StepRow)>, Malformed> {
-    let all = Unpacked::read(pack)?;
-    let row = |numbers: &[u64; 14]| {
-        let [number, index, ordinal, len, place, occurrence, began, took, ..] = *numbers;
-        let [.., order, seen, input, name, inside, rest] = *numbers;
+pub(super) fn steps_of(pack: &[u8], base: Millis, after: u32) -> impl Iterator<Item = (u32, StepRow)> {
+    Unpacked::rows(pack, after, move |all, numbers: [u64; 14]| {
+        let [number, index, ordinal, len, place, occurrence, began, took, ..] = numbers;
+        let [.., order, seen, input, name, inside, rest] = numbers;
         let (rest, began): (StepRow, _) = (all.value(rest)?, base.0.saturating_add_signed(began as i64));
         let row = StepRow {
             name: all.value(name)?,
@@ -144,8 +186,7 @@ pub(super) fn steps_of(pack: &[u8], base: Millis) -> Result<Vec<(u32, StepRow)>,
             ..rest
         };
         Ok((number as u32, row))
-    };
-    all.1.iter().map(row).collect()
+    })
 }
 
 pub(super) fn chunks(chunks: &[(u32, ChunkRow)]) -> Box<[u8]> {
@@ -159,15 +200,13 @@ pub(super) fn chunks(chunks: &[(u32, ChunkRow)]) -> Box<[u8]> {
     values.with(&rows)
 }
 
-pub(super) fn chunks_of(pack: &[u8]) -> Result<Vec<(u32, ChunkRow)>, Malformed> {
-    let all = Unpacked::read(pack)?;
-    let row = |&[number, index, ordinal, len, place, count, rest]: &[u64; 7]| {
+pub(super) fn chunks_of(pack: &[u8], after: u32) -> impl Iterator<Item = (u32, ChunkRow)> {
+    Unpacked::rows(pack, after, |all, [number, index, ordinal, len, place, count, rest]| {
         Ok((
             number as u32,
             ChunkRow { data: spot(index, ordinal, len, place), count: count as u32, ..all.value(rest)? },
         ))
-    };
-    all.1.iter().map(row).collect()
+    })
 }
 
 pub(super) fn entries(entries: &[(u32, EntryRow)]) -> Box<[u8]> {
@@ -181,14 +220,12 @@ pub(super) fn entries(entries: &[(u32, EntryRow)]) -> Box<[u8]> {
     values.with(&rows)
 }
 
-pub(super) fn entries_of(pack: &[u8]) -> Result<Vec<(u32, EntryRow)>, Malformed> {
-    let all = Unpacked::read(pack)?;
-    let row = |&[number, index, ordinal, len, place, id, step]: &[u64; 7]| {
+pub(super) fn entries_of(pack: &[u8], after: u32) -> impl Iterator<Item = (u32, EntryRow)> {
+    Unpacked::rows(pack, after, |all, [number, index, ordinal, len, place, id, step]| {
         let step = step.checked_sub(1).map(|path| all.value(path)).transpose()?;
         Ok((
             number as u32,
             EntryRow { data: spot(index, ordinal, len, place), id: (id > 0).then_some(id), step },
         ))
-    };
-    all.1.iter().map(row).collect()
+    })
 }

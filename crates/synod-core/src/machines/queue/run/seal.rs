@@ -5,7 +5,7 @@
 //!                                           body and result: only their places
 //! ```
 //!
-//! Commands change only rows, so they unseal first. Queries read a copy: see [`Queues::opened`].
+//! Commands change only rows, so they unseal first. Queries unpack the rows that they read.
 
 use super::super::*;
 use super::pack;
@@ -15,6 +15,7 @@ use crate::entry::Payload;
 use crate::machines::{hold, let_go};
 use crate::record;
 use crate::tables::Storage;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::{Deref, Range};
 
@@ -36,20 +37,24 @@ record! {
 }
 
 impl Sealed {
-    pub(super) fn steps(&self) -> Vec<(u32, StepRow)> {
-        pack::steps_of(&self.steps, self.at).expect("the fold has packed them")
+    pub(super) fn steps(&self, after: u32) -> impl Iterator<Item = (u32, StepRow)> {
+        pack::steps_of(&self.steps, self.at, after)
     }
 
-    fn chunks(&self) -> Vec<(u32, ChunkRow)> {
-        pack::chunks_of(&self.chunks).expect("the fold has packed them")
+    fn chunks(&self, after: u32) -> impl Iterator<Item = (u32, ChunkRow)> {
+        pack::chunks_of(&self.chunks, after)
     }
 
-    fn entries(&self) -> Vec<(u32, EntryRow)> {
-        self.entries.as_deref().map_or(Ok(Vec::new()), pack::entries_of).expect("the fold has packed them")
+    fn entries(&self, after: u32) -> impl Iterator<Item = (u32, EntryRow)> {
+        self.entries.iter().flat_map(move |pack| pack::entries_of(pack, after))
     }
 
     pub(super) fn rows(&self) -> Rows {
-        Rows { steps: self.steps(), chunks: self.chunks(), entries: self.entries() }
+        Rows {
+            steps: self.steps(0).collect(),
+            chunks: self.chunks(0).collect(),
+            entries: self.entries(0).collect(),
+        }
     }
 
     pub(super) fn spots(&self) -> Vec<Spot> {
@@ -91,7 +96,16 @@ pub(in super::super) fn body_of(cx: &Context<'_>, payload: &Payload<'_>) -> Body
     Body::stored(cx.moment.index, payload, if is_logged { Storage::Both } else { Storage::Memory })
 }
 
-/// Queues in which the steps, chunks or entries of one task are rows.
+/// A run has rows or is sealed.
+fn either<'q, T: Clone + 'q>(
+    rows: impl Iterator<Item = (u32, &'q T)>,
+    sealed: Option<impl Iterator<Item = (u32, T)>>,
+) -> impl Iterator<Item = (u32, Cow<'q, T>)> {
+    let unpacked = sealed.into_iter().flatten().map(|(number, row)| (number, Cow::Owned(row)));
+    rows.map(|(number, row)| (number, Cow::Borrowed(row))).chain(unpacked)
+}
+
+/// Queues in which the steps of one task are rows.
 pub(in super::super) struct Opened<'q>(&'q Queues, Option<Box<Queues>>);
 
 impl Deref for Opened<'_> {
@@ -213,26 +227,39 @@ impl Queues {
 
     /// Where to read the steps of a task that may be sealed.
     pub(in super::super) fn opened(&self, task: Serial) -> Opened<'_> {
-        self.open(task, |sealed| Rows { steps: sealed.steps(), ..Rows::default() })
-    }
-
-    /// The same for its chunks.
-    pub(super) fn opened_output(&self, task: Serial) -> Opened<'_> {
-        self.open(task, |sealed| Rows { chunks: sealed.chunks(), ..Rows::default() })
-    }
-
-    /// The same for its entries.
-    pub(super) fn opened_transcript(&self, task: Serial) -> Opened<'_> {
-        self.open(task, |sealed| Rows { entries: sealed.entries(), ..Rows::default() })
-    }
-
-    fn open(&self, task: Serial, unpack: impl FnOnce(&Sealed) -> Rows) -> Opened<'_> {
         let copy = self.tables.sealed.get(task).map(|sealed| {
             let mut own = Box::<Queues>::default();
-            own.put_rows(task, unpack(sealed));
+            own.put_rows(task, Rows { steps: sealed.steps(0).collect(), ..Rows::default() });
             own
         });
         Opened(self, copy)
+    }
+
+    /// The steps of a task after a number. Of a sealed run, only those that are read are unpacked.
+    pub(super) fn read_steps(
+        &self,
+        task: Serial,
+        after: u32,
+    ) -> impl Iterator<Item = (u32, Cow<'_, StepRow>)> {
+        either(self.steps_after(task, after), self.tables.sealed.get(task).map(move |it| it.steps(after)))
+    }
+
+    /// The same for its chunks.
+    pub(super) fn read_chunks(
+        &self,
+        task: Serial,
+        after: u32,
+    ) -> impl Iterator<Item = (u32, Cow<'_, ChunkRow>)> {
+        either(self.chunks_after(task, after), self.tables.sealed.get(task).map(move |it| it.chunks(after)))
+    }
+
+    /// The same for its entries.
+    pub(super) fn read_entries(
+        &self,
+        task: Serial,
+        after: u32,
+    ) -> impl Iterator<Item = (u32, Cow<'_, EntryRow>)> {
+        either(self.entries_after(task, after), self.tables.sealed.get(task).map(move |it| it.entries(after)))
     }
 
     /// The places at some indexes that sealed runs refer to.
@@ -254,7 +281,7 @@ impl Queues {
     pub fn open_inputs(&self) -> impl Iterator<Item = (Serial, (Index, u32))> {
         self.tables.tasks.iter().filter(|(_, row)| row.state != State::Done).flat_map(|(task, _)| {
             let sealed =
-                self.tables.sealed.get(task).into_iter().flat_map(Sealed::steps).map(|it| it.1.result);
+                self.tables.sealed.get(task).into_iter().flat_map(|it| it.steps(0)).map(|it| it.1.result);
             let results = self.steps_after(task, 0).map(|(_, row)| row.result).chain(sealed).flatten();
             let spots = results.chain(self.unread(task).filter_map(|(_, row)| row.body));
             let body = self.tables.bodies.get(task).map(|body| (body.view().index, body.view().ordinal));

@@ -6,6 +6,7 @@ use crate::machine::Machine as _;
 use crate::machines::{Pager, Usage};
 use crate::record::{BodyOf, Reference};
 use crate::refusal;
+use std::borrow::Cow;
 use synod_values::titles;
 
 /// How many waits, and how many children, a sentence names.
@@ -91,12 +92,16 @@ impl Queues {
             true => Some(Exemption::Forced),
             false => checked_after.is_none_or(|last| number <= last).then_some(Exemption::Input),
         };
-        let own = self.opened(task);
-        let rows: Box<dyn Iterator<Item = (u32, &StepRow)>> = match list.name.zip(list.occurrence) {
-            Some((name, occurrence)) => Box::new(own.steps_named(task, list.inside, name, Some(occurrence))),
-            None => Box::new(own.steps_after(task, after)),
+        let own = std::cell::LazyCell::new(|| self.opened(task));
+        let rows: Box<dyn Iterator<Item = (u32, Cow<'_, StepRow>)>> = match list.name.zip(list.occurrence) {
+            Some((name, occurrence)) => {
+                let named = own.steps_named(task, list.inside, name, Some(occurrence));
+                Box::new(named.map(|(number, row)| (number, Cow::Borrowed(row))))
+            }
+            None => Box::new(self.read_steps(task, after)),
         };
         let page = Pager::new(list.limit).scanning(view.scan).weigh(rows, |(number, row)| {
+            let row = &*row;
             let bytes = row.result.filter(|_| !list.brief).map_or(0, |result| result.len.into());
             let fits = number > after
                 && (list.all || is_plain(row))

@@ -34,6 +34,9 @@ impl Queues {
                 "task {task} is {state}, and receives no signal; see `synod why {task}`"
             )));
         }
+        if cx.settings.rules().spares_running_tasks() {
+            self.check_quota(cx, super::store::memory(name.len()))?;
+        }
         let number = self.admit(cx, task, name.len(), body.as_ref())?;
         let body = body.map(|body| self.refer(cx, task, &body));
         self.tables

@@ -94,7 +94,7 @@ impl Queues {
         self.count_row(cx, task, text_bytes)
     }
 
-    /// Counts a new row if the space has room for it, and returns its number.
+    /// Counts a new row, and returns its number.
     pub(super) fn count_row(
         &mut self,
         cx: &Context<'_>,
@@ -103,7 +103,7 @@ impl Queues {
     ) -> Result<u32, Refusal> {
         let (held, bodies_max_bytes) =
             (self.tables.run_memory.get() + memory(text_bytes), cx.settings.bodies_max_bytes);
-        if self.tables.bytes.get() + held > bodies_max_bytes {
+        if self.tables.bytes.get() + held > bodies_max_bytes && !cx.settings.rules().spares_running_tasks() {
             return Err(refusal::exhausted(format!(
                 "tasks and their steps have reached the limit of {bodies_max_bytes} bytes in memory; finish or purge tasks, or raise it with `synod space set bodies_max_bytes`"
             )));

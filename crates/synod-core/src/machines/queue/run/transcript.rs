@@ -63,8 +63,7 @@ impl Queues {
             })
         });
         let Some(before) = before else { return BTreeMap::new() };
-        let own = self.opened_transcript(before);
-        let messages = own.entries_after(before, 0).filter_map(|(_, row)| Some((row.id?, row.data)));
+        let messages = self.read_entries(before, 0).filter_map(|(_, row)| Some((row.id?, row.data)));
         messages.filter(|(id, _)| ids.contains(id)).collect()
     }
 
@@ -107,8 +106,7 @@ impl Queues {
     }
 
     pub(super) fn transcript(&self, view: &View<'_>, list: &ListSteps<'_>, after: u32) -> StepsShown {
-        let own = self.opened_transcript(list.task);
-        let rows = own.entries_after(list.task, after);
+        let rows = self.read_entries(list.task, after);
         let page = Pager::new(list.limit).scanning(view.scan).weigh(rows, |(number, row)| {
             let content = Reference::new(row.data.index, row.data.ordinal);
             let shown = EntryShown { number, id: row.id, step: row.step.clone(), content };

@@ -1,6 +1,7 @@
 //! `synod backup` on the member of a council: copies the verified log.
 
-use super::{LOOK, apart, stop_signal};
+use super::apart;
+use super::follow::{LOOK, stop_signal};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
 use crate::cli::show::Progress;

@@ -52,6 +52,22 @@ impl LogReader {
         Ok(LogReader { view, next: oldest, read, oldest, durable, torn: found.torn, damage })
     }
 
+    /// Opens it without the scan: damage is found only in what is read, and `durable` is unknown.
+    pub fn unchecked(dir: &Path) -> Result<LogReader, Failure> {
+        let mut view = Viewer::open(dir).map_err(wrong)?;
+        let oldest = match view.read(Position(1), 1) {
+            Ok(Read::Trimmed { oldest }) => oldest,
+            _ => Position(1),
+        };
+        let read = VecDeque::new();
+        Ok(LogReader { view, next: oldest, read, oldest, durable: Position(0), torn: None, damage: None })
+    }
+
+    /// The damage that has ended the reading, and the first position that was not read.
+    pub fn damaged(&self) -> Option<(&Fault, Position)> {
+        self.damage.as_ref().zip(Some(self.next))
+    }
+
     /// The first damage of its files.
     pub fn fault(&self) -> Option<Failure> {
         self.damage.clone().map(wrong)
@@ -65,7 +81,10 @@ impl LogReader {
     /// The next entry; `None` at the end.
     pub fn next(&mut self) -> Result<Option<Delivered>, Failure> {
         if self.read.is_empty() {
-            self.read = match self.view.read(self.next, CHUNK).map_err(wrong)? {
+            let read = self.view.read(self.next, CHUNK).inspect_err(|fault| {
+                self.damage = matches!(fault, Fault::Damaged { .. }).then(|| fault.clone());
+            });
+            self.read = match read.map_err(wrong)? {
                 Read::Entries(entries) => entries.into(),
                 Read::Trimmed { oldest } => {
                     let text = format!(

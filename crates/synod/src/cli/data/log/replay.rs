@@ -27,21 +27,30 @@ pub struct Replay {
     parked: BTreeMap<u64, &'static Spec>,
     /// Whether requests get their fields as text.
     has_fields: bool,
+    /// Whether the requests of a command get more than their index.
+    is_wanted: fn(&Spec) -> bool,
 }
 
 impl Replay {
     /// Opens the log in `dir`; if its beginning was trimmed, also the newest checkpoint from before the first entry.
     pub fn open(dir: &Path) -> Result<Replay, Failure> {
-        let mut log = LogReader::open(dir)?;
-        let oldest = log.oldest.0;
-        let (fold, base) = if oldest <= 1 {
-            (Fold::new(), 0)
-        } else {
-            checkpoint(dir, oldest).map_err(|it| log.fault().unwrap_or(it))?
+        Replay::whole(dir, LogReader::open(dir)?)
+    }
+
+    /// The same for a log that is open.
+    pub fn whole(dir: &Path, log: LogReader) -> Result<Replay, Failure> {
+        let start = match log.oldest.0 {
+            ..=1 => (Fold::new(), 0),
+            oldest => checkpoint(dir, oldest).map_err(|it| log.fault().unwrap_or(it))?,
         };
+        Replay::after(dir, log, start)
+    }
+
+    /// Begins after a checkpoint, which comes with its position.
+    pub fn after(dir: &Path, mut log: LogReader, (fold, base): (Fold, u64)) -> Result<Replay, Failure> {
         log.seek(Position(base + 1));
         let fold = synod_node::node::agreed(fold, dir.parent().unwrap_or(dir))?;
-        Ok(Replay { fold, log, base, parked: Default::default(), has_fields: true })
+        Ok(Replay { fold, log, base, parked: Default::default(), has_fields: true, is_wanted: |_| true })
     }
 
     /// Folds all entries and passes each matching request to `tell`, until that returns false.
@@ -62,21 +71,14 @@ impl Replay {
         Ok(())
     }
 
-    /// Folds all entries and passes each to `show` with its requests, which lack their fields, and the state after it. Returns the state at the end.
+    /// Folds all entries and passes each to `show` with its requests and the state after it. The requests lack their fields, and those that are not wanted have only their index.
     pub fn each(
-        mut self,
+        &mut self,
+        is_wanted: fn(&Spec) -> bool,
         mut show: impl FnMut(&Entry<'_>, &[LoggedRequest], &Fold),
-    ) -> Result<Fold, Failure> {
-        let mut progress = crate::cli::show::Progress::default();
-        self.has_fields = false;
+    ) -> Result<(), Failure> {
+        (self.has_fields, self.is_wanted) = (false, is_wanted);
         while let Some(step) = self.log.next()? {
-            progress.tell(|| {
-                format!(
-                    "read {} of {} entries of the log",
-                    step.position.0 - self.base,
-                    self.log.durable.0.saturating_sub(self.base)
-                )
-            });
             if let (Applied::Folded { first, .. }, Ok(entry)) =
                 (self.apply(&step)?, Entry::parse(&step.entry))
             {
@@ -84,7 +86,7 @@ impl Replay {
                 show(&entry, &requests, &self.fold);
             }
         }
-        Ok(self.fold)
+        Ok(())
     }
 
     /// Folds one entry.
@@ -108,6 +110,11 @@ impl Replay {
         let mut n = 0;
         for (nth, mut from) in entry.requests().enumerate() {
             let mut request = blank(nth);
+            let mut ahead = from;
+            if Envelope::get(&mut ahead).is_ok() && spec(&mut ahead).is_some_and(|it| !(self.is_wanted)(it)) {
+                all.push(request);
+                continue;
+            }
             let spec = asked(&mut from, &mut request, self.has_fields);
             let start = effects.starts.get(nth).map_or(effects.stream.len(), |start| *start as usize);
             let end = effects.starts.get(nth + 1).map_or(effects.stream.len(), |end| *end as usize);
@@ -242,7 +249,10 @@ fn outcome(effects: &Effects, spec: Option<&'static Spec>, fold: &Fold, request:
 /// The valid checkpoints next to a log whose positions are wanted, oldest first: `SPACE/checkpoints/INDEX.checkpoint`.
 ///
 /// The file has a header of 48 bytes (`SYNODNC1`, position, index, time, …, as the node writes it), then the state with its hashes.
-pub fn checkpoints(log: &Path, is_wanted: impl Fn(u64) -> bool) -> impl Iterator<Item = (Fold, u64)> {
+pub fn checkpoints(
+    log: &Path,
+    is_wanted: impl Fn(u64) -> bool,
+) -> impl DoubleEndedIterator<Item = (Fold, u64)> {
     let dir = log.parent().map(|space| space.join("checkpoints")).unwrap_or_default();
     let mut files: Vec<PathBuf> = std::fs::read_dir(&dir)
         .into_iter()

@@ -4,17 +4,23 @@
 //!   retained entries · log before the oldest usable checkpoint │ the rest of the log
 //!   checkpoints up to that one: their bodies and references ───┴─ replayed, so that replies tell what a request has made
 //! ```
+//!
+//! The search for a numbered thing begins at the last checkpoint before it was made.
+//! After damage, a search goes on at the next checkpoint, whose state tells the places in between.
 
 use super::dropped::Dropped;
 use super::runs::Runs;
 use super::stays::Stays;
 use super::which::{Which, contains};
 use crate::cli::common::exit::Failure;
+use crate::cli::data::log::reader::LogReader;
 use crate::cli::data::log::replay::{Replay, asked, checkpoints};
 use crate::cli::data::log::request::LoggedRequest;
 use crate::cli::show;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::path::Path;
+use synod_core::catalogue::Spec;
 use synod_core::entry::{Entry, Payload};
 use synod_core::fold::Fold;
 use synod_core::history::Recorded;
@@ -93,6 +99,8 @@ pub struct Findings {
     pub blobs: BTreeMap<String, bool>,
     /// Up to this index, the log does not tell what deleted things a request has made.
     pub unexplained: Option<u64>,
+    /// The indexes that were not searched, and the damage that begins there.
+    pub unread: Vec<(RangeInclusive<u64>, String)>,
 }
 
 struct Search<'s> {
@@ -107,6 +115,7 @@ struct Search<'s> {
     seen: BTreeSet<(Index, u32)>,
     found: BTreeMap<u64, Found>,
     blobs: BTreeMap<[u8; 32], bool>,
+    unread: Vec<(RangeInclusive<u64>, String)>,
 }
 
 /// How far the node has come.
@@ -121,13 +130,13 @@ pub fn look(
 ) -> Result<Option<Findings>, Failure> {
     let mut places = BTreeSet::new();
     match pass(dir, head, which, stays, &mut places)? {
-        // A turn shares messages with earlier ones, whose requests the search had passed by then.
+        // A payload may come from an earlier turn or a schedule, whose request the search had passed or left out.
         Some((_, true)) => Ok(pass(dir, head, which, None, &mut places)?.map(|(findings, _)| findings)),
         first => Ok(first.map(|(findings, _)| findings)),
     }
 }
 
-/// Searches once, also at these places, and adds to them. It also returns whether it has learnt of a place of a run too late.
+/// Searches once, also at these places, and adds to them. It also returns whether it has learnt of a place too late.
 fn pass(
     dir: &Path,
     head: &Head,
@@ -135,12 +144,24 @@ fn pass(
     stays: Option<&mut Stays>,
     places: &mut BTreeSet<(Index, u32)>,
 ) -> Result<Option<(Findings, bool)>, Failure> {
-    let (replay, has_files) = (Replay::open(dir)?, crate::cli::data::log::has_parts(dir));
-    let (seen, found, blobs) = Default::default();
-    let dropped = Dropped::new(dir, which)?;
-    let mut search =
-        Search { which, runs: Runs::of(which), stays, has_files, dropped, places, seen, found, blobs };
-    let base = (replay.base > 0).then(|| replay.fold.index().0);
+    let (log, has_files) = (LogReader::unchecked(dir)?, crate::cli::data::log::has_parts(dir));
+    let (oldest, first) = (log.oldest.0, places.first().map_or(u64::MAX, |place| place.0.0));
+    let is_before = |(fold, _): &(Fold, u64)| match *which {
+        Which::Task(number) | Which::Mail(number) => fold.serial() < number && fold.index().0 < first,
+        Which::Index(index, _) => fold.index().0 < index,
+        _ => false,
+    };
+    let is_numbered = matches!(which, Which::Task(_) | Which::Mail(_) | Which::Index(..));
+    let before = checkpoints(dir, |position| is_numbered && position + 1 >= oldest).rfind(is_before);
+    let left_out = before.as_ref().map(|(fold, _)| fold.index());
+    let mut replay = match before {
+        Some(start) => Replay::after(dir, log, start)?,
+        None => Replay::whole(dir, log)?,
+    };
+    let (seen, found, blobs, unread) = Default::default();
+    let (runs, dropped) = (Runs::of(which), Dropped::new(dir, which)?);
+    let mut search = Search { which, runs, stays, has_files, dropped, places, seen, found, blobs, unread };
+    let base = (replay.base > 0 && left_out.is_none()).then(|| replay.fold.index().0);
     if let Some(index) = base {
         checkpoints(dir, |position| position < replay.base).for_each(|(fold, _)| search.state(&fold));
         search.state(&replay.fold);
@@ -154,17 +175,34 @@ fn pass(
         fold.index().0 == head.index && head.reply.chain == synod_core::vote::hex(&fold.chain())
     };
     let start = replay.base;
-    let mut has_head = is_head(&replay.fold);
-    let fold = replay.each(|entry, requests, fold| {
+    let (mut has_head, mut progress) = (is_head(&replay.fold), show::Progress::default());
+    let is_wanted: fn(&Spec) -> bool = if search.stays.is_some() { |_| true } else { needs_reply };
+    while let Err(failure) = replay.each(is_wanted, |entry, requests, fold| {
+        progress.tell(|| format!("searched the log up to index {} of {}", fold.index(), head.index));
         has_head |= is_head(fold);
         search.entry(entry, requests, fold);
-    })?;
+    }) {
+        let Some((damage, at)) = replay.log.damaged() else { return Err(failure) };
+        let next = checkpoints(dir, |position| position >= at.0).next().ok_or(failure)?;
+        search.unread.push((replay.fold.index().0 + 1..=next.0.index().0, damage.to_string()));
+        replay = Replay::after(dir, LogReader::unchecked(dir)?, next)?;
+        has_head |= is_head(&replay.fold);
+        search.state(&replay.fold);
+    }
+    let fold = replay.fold;
     // A deferred command has given its payloads to tasks without a request of theirs.
     search.state(&fold);
     // A checkpoint can hold a body that has left state and log.
     checkpoints(dir, |position| position > start).for_each(|(fold, _)| search.state(&fold));
-    let is_late = search.runs.is_some() && !search.places.is_subset(&search.seen);
+    search.add_unread();
+    let missed = search.places.difference(&search.seen).next();
+    let is_late = missed.is_some_and(|place| search.runs.is_some() || Some(place.0) <= left_out);
     Ok(has_head.then(|| (search.end(&fold, base), is_late)))
+}
+
+/// A command that names its task tells by itself whose its payloads are.
+fn needs_reply(spec: &Spec) -> bool {
+    spec.machine != "queue" || !spec.fields.iter().any(|field| field.name == "task" && field.required())
 }
 
 /// The place of a payload that a deferred command may have lent.
@@ -210,6 +248,17 @@ impl Search<'_> {
     fn request(&mut self, index: u64, about: impl FnOnce() -> String) -> &mut Found {
         let new = || Found { index, lines: vec![format!("index {index}: {}", about())], ..Found::default() };
         self.found.entry(index).or_insert_with(new)
+    }
+
+    /// Adds the places that states know among the requests that were not read.
+    fn add_unread(&mut self) {
+        let is_unread =
+            |place: &&(Index, u32)| self.unread.iter().any(|(indexes, _)| indexes.contains(&place.0.0));
+        for (index, ordinal) in self.places.iter().filter(is_unread).copied().collect::<Vec<_>>() {
+            let found = self.request(index.0, || "not read, because the log is damaged".to_owned());
+            found.ordinals.extend((!found.ordinals.contains(&ordinal)).then_some(ordinal));
+            self.seen.insert((index, ordinal));
+        }
     }
 
     /// Searches an entry that cannot be replayed.
@@ -391,6 +440,7 @@ impl Search<'_> {
             relabelled,
             blobs,
             unexplained,
+            unread: self.unread,
         }
     }
 }

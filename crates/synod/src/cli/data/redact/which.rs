@@ -215,14 +215,14 @@ impl Which {
     }
 }
 
-/// Whether a text occurs in these bytes, also in base64 or in a string of JSON that spells it with escapes.
+/// Whether a text occurs in these bytes, also in base64 or in a string of JSON that spells it with escapes, however often JSON is nested in such strings.
 pub fn contains(bytes: &[u8], text: &[u8]) -> bool {
     memmem::find(bytes, text).is_some()
         || text.len() >= ENCODED_MIN && in_base64(bytes, text)
         || bytes.contains(&b'\\')
             && strings(bytes)
                 .filter_map(|quoted| serde_json::from_slice::<String>(quoted).ok())
-                .any(|string| memmem::find(string.as_bytes(), text).is_some())
+                .any(|string| contains(string.as_bytes(), text))
 }
 
 /// The adapter for LangGraph stores its states and replies like this.
