@@ -89,7 +89,7 @@ def test_no_retry_pays_twice(client: Client, seed: int) -> None:
     if error == "error":
         assert (end.result, len(program.keys)) == (["done"], sum(kind in PAYMENTS for kind in kinds)), kinds
     elif is_policy:
-        assert (end.state, "is not tried again" in said(client, end)) == ("dead", error != "poll"), kinds
+        assert (end.state, "(rule 6)" in said(client, end)) == ("dead", error != "poll"), kinds
 
 
 def changing(function: Any) -> Any:

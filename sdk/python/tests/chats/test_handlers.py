@@ -18,6 +18,7 @@ from test_durable_langgraph import handler as of_agent
 from test_node_retries import POLICY, handler, single
 from test_nodes import answered, warnings
 from test_places import State
+from test_subgraphs import said
 from workers import stops, working
 
 from synod import Client, TaskCancelled, current_task
@@ -102,6 +103,32 @@ def test_nothing_is_sent_after_a_refund_that_is_a_tool(client: Client, policy: A
     ledger = Ledger(is_async, send=1)
     end = answered(client, handler(single(node, retry_policy=policy)))
     assert (end.state, str(ledger)) == ("dead", "pay refund")
+
+
+@pytest.mark.parametrize("refund", ["step", "tool"])
+def test_a_node_does_not_succeed_after_it_has_refunded_for_an_error_of_its_own(client: Client, refund: str) -> None:
+    async def node(_: State) -> None:
+        await ledger.call("pay")
+        if str(ledger) == "pay":
+            await (ledger.call("refund") if refund == "tool" else current_task().step("undo", ledger.call, "refund"))
+            raise ConnectionError
+
+    ledger = Ledger()
+    end = answered(client, handler(single(node, retry_policy=POLICY)))
+    assert (end.state, str(ledger)) == ("dead", "pay refund")
+
+
+def test_an_unshielded_tool_after_the_cancel_is_named(client: Client) -> None:
+    async def node(_: State) -> None:
+        with suppress(TaskCancelled):
+            await current_task().ask("Send?")
+        await ledger.call("refund")
+
+    ledger = Ledger()
+    with working(client, handler(single(node)), cancel_grace=60):
+        client.queue.cancel(task := next(stops(client, client.queue.push("work").task)).task)
+        end = client.queue.await_(task, wait_ms=60_000)
+    assert (end.state, str(ledger), "(rule 8)" in said(client, client.queue.show(task))) == ("dead", "", True)
 
 
 def test_a_tool_can_compensate_for_a_cancel(client: Client) -> None:

@@ -100,15 +100,15 @@ def test_a_step_keeps_its_key_after_the_timeout_of_its_node(client: Client) -> N
     assert (end.state, len(keys), len(set(keys))) == ("done", 2, 1)
 
 
-@pytest.mark.parametrize("why", ["a step has handled its error", "its call is final"])
+@pytest.mark.parametrize("why", ["a step has followed its failure", "its call is final"])
 def test_what_a_replay_cannot_mend_is_not_paid_twice(client: Client, why: str) -> None:
     async def node(_: State) -> None:
         await bank.step("pay")
         if "final" in why:
             await bank.step("mail", 1, retries=0)
-        elif bank.payments()["pay"] == 1:
+        else:
             try:
-                raise ConnectionError
+                await bank.step("mail", 1)
             except ConnectionError:
                 await bank.step("refund")
                 raise

@@ -25,7 +25,7 @@ from langchain_core.exceptions import OutputParserException
 from langchain_core.language_models import BaseChatModel
 from langchain_core.outputs import ChatGeneration, LLMResult
 from langchain_core.runnables.config import ContextThreadPoolExecutor, ensure_config
-from langchain_core.tools import BaseTool, StructuredTool, Tool
+from langchain_core.tools import BaseTool
 from langchain_core.tracers.context import register_configure_hook
 from langgraph.errors import GraphBubbleUp
 from langgraph.types import interrupt
@@ -123,7 +123,6 @@ def is_in_graph() -> bool:
 def recording(task: Task[Any], serde: Any, thread: Any) -> Iterator[graph_nodes.Graph]:
     """Record the calls of a thread in a block, with a serializer of LangGraph."""
     own = graph_nodes.Graph(task._run, thread)
-    nodes.carry_handlers(asyncio.get_running_loop())
     tokens = (
         _graph.set(_Graph(serde)),
         nodes.locate.set(lambda: own.node(ensure_config())),
@@ -199,13 +198,16 @@ async def _step(graph: _Graph, kind: _Kind, called: Any, arguments: Arguments, c
     if what == "model":
         outcome = await _adapt.model_step(task, name, stored, graph_messages.model_call(*told), graph.numbers)
     else:
-        await _check_new(task._run, name, what, has_id=bool(arguments.get("tool_call_id")))
+        is_of_model = bool(arguments.get("tool_call_id"))
+        is_reaction = graph.tool(task._run, name).follows_trouble and not is_of_model
+        if is_reaction or not _adapt.cancel_of(task):  # Otherwise it gets the cancel, which leaves no record.
+            await _check_new(task._run, name, what, has_id=is_of_model)
         # Middleware repeats a call with an id, while other tools of its node may ask.
-        asked = counters.interrupt_counter.count if counters and not arguments.get("tool_call_id") else 0
+        asked = counters.interrupt_counter.count if counters and not is_of_model else 0
         while not await (tool := graph.tool(task._run, name)).begin(asked):
             graph.numbers.take(task._run.scope, shortened(name, NAME_MAX))
-        with tool.trying(is_of_model=bool(arguments.get("tool_call_id"))):
-            told_call, is_reaction = graph_messages.tool_call(*told), nodes.handled_error() is not None
+        with tool.trying(is_of_model=is_of_model):
+            told_call = graph_messages.tool_call(*told)
             outcome = await _adapt.tool_step(task, name, stored, told_call, graph.numbers, is_reaction=is_reaction)
     how, data, recorded = outcome
     for counter in (Counter(recorded) - drawn).elements():
@@ -220,8 +222,6 @@ async def _check_new(run: Run, name: str, what: str, *, has_id: bool) -> None:
     """Report a new call of a tool, if its node leaves out an earlier one. Other branches may yet ask for it."""
     key, start = Key(run.scope.path, "step", shortened(name, NAME_MAX), 1), name.rpartition(" ")[0] + " "
     if not (node := nodes.node_of()) or key in run.records.by_key or key in run.records.keyed:
-        return
-    if _adapt.cancel_of(run.task) and not nodes.handled_error():  # It gets the cancel, which leaves no record.
         return
 
     def is_changed() -> bool:
@@ -331,8 +331,7 @@ def _wrap(owner: Any, name: str, kind: _Kind) -> None:
         call = functools.partial(method, _streaming(args[0]), *args[1:], **named)
         whole = (lambda: list(call())) if name == "stream" else call
         recorded = step(graph, args, named, lambda: _adapt.on_thread(whole))
-        with nodes.in_handler():
-            result = asyncio.run_coroutine_threadsafe(recorded, graph.loop).result()
+        result = asyncio.run_coroutine_threadsafe(recorded, graph.loop).result()
         return (chunk for chunk in result) if name == "stream" else result
 
     def streamed(*args: Any, **named: Any) -> Any:
@@ -361,24 +360,9 @@ def _submit(self: Any, function: Any, *args: Any, **named: Any) -> Any:
         finally:
             awaited_by.loop = None
 
-    with nodes.in_handler():
-        return _plain_submit(self, marked if loop else function, *args, **named)
+    return _plain_submit(self, marked if loop else function, *args, **named)
 
 
-def _keep_handler(kind: Any) -> None:
-    """`ainvoke` runs a tool that blocks on another thread."""
-    plain = kind.ainvoke
-
-    @functools.wraps(plain)
-    async def ainvoke(*args: Any, **named: Any) -> Any:
-        with nodes.in_handler():
-            return await plain(*args, **named)
-
-    kind.ainvoke = ainvoke
-
-
-_keep_handler(StructuredTool)
-_keep_handler(Tool)
 _plain_submit = ContextThreadPoolExecutor.submit
 ContextThreadPoolExecutor.submit = functools.wraps(_plain_submit)(_submit)
 CONTROL.append(GraphBubbleUp)

@@ -132,9 +132,9 @@ class _Node:
     @contextmanager
     def running(self) -> Iterator[None]:
         run, tokens = self.graph.run, (nodes.visit.set(self.visit), _node.set(self))
+        self.visit.has_trouble |= self.config.get(CONFIG_KEY_NODE_ERROR) is not None
         try:
-            with nodes.in_handler(getattr(self.config.get(CONFIG_KEY_NODE_ERROR), "error", None)):
-                yield
+            yield
         except GraphInterrupt as stop:
             self.graph.interrupts.update({one.id: one for one in stop.args[0]})
             self.graph.needs_replay |= bool(self.visit.calls)

@@ -37,6 +37,8 @@ class Tool:
     def __init__(self, run: Run, name: str) -> None:
         self._run, self._name, self._tries, self._interrupts = run, name, 0, 0
         self._failed: tuple[Exception, nodes.Visit] | None = None
+        self.follows_trouble = (visit := nodes.visit.get()) is not None and visit.has_trouble
+        """Whether its first try comes after a failure or the cancel in its node."""
 
     async def begin(self, interrupts: int) -> bool:
         """Return if this execution makes the next try: whether as this call, or as a new one that repeats all.
@@ -110,7 +112,6 @@ def _watched() -> Iterator[None]:
 def _falling_back() -> Iterator[None]:
     """LangChain raises the first error, but the next try must begin with a fallback that may have had its effect."""
     with nodes.part() as visit:
-        visit.falls_back = True
         try:
             yield
         except Exception as error:
@@ -128,8 +129,7 @@ def _wrap(kind: Any, around: Callable[[], AbstractContextManager[None]]) -> None
             return plain(*args, **named)
 
     async def ainvoke(*args: Any, **named: Any) -> Any:
-        # Python forgets the handlers of its callers while it resumes a coroutine with an exception.
-        with nodes.in_handler(), around():
+        with around():
             return await plain_async(*args, **named)
 
     kind.invoke, kind.ainvoke = functools.wraps(plain)(invoke), functools.wraps(plain_async)(ainvoke)
@@ -167,7 +167,7 @@ def _call(self: Any, /, *args: Any, **named: Any) -> Any:
 
 
 async def _call_async(self: Any, /, *args: Any, **named: Any) -> Any:
-    with nodes.in_handler(), _loop(self):
+    with _loop(self):
         return await _plain_call_async(self, *args, **named)
 
 

@@ -17,7 +17,6 @@ from typing import Any
 from langgraph.channels import LastValue, UntrackedValue
 from langgraph.pregel import Pregel
 
-from .._replay import nodes
 from .._replay.steps import StepError
 from . import adapt as _adapt
 from . import graph_nodes, notes, versions
@@ -75,8 +74,7 @@ async def _ainvoke(self: Any, *args: Any, **named: Any) -> Any:
         return await _plain_ainvoke(self, *args, **named)
     ends.append(end := Future[None]())
     try:
-        with nodes.in_handler():
-            output = await _plain_ainvoke(self if self.checkpointer else counting(self), *args, **named)
+        output = await _plain_ainvoke(self if self.checkpointer else counting(self), *args, **named)
         return _answerable(self, output, *args, **named)
     finally:
         end.set_result(None)

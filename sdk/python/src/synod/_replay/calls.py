@@ -13,19 +13,14 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from .._client.repeats import steps_from
-from .._errors import FatalError, OutageError, RateLimitedError, Refusal, SynodError, UnknownError
-from .._record import encoded
+from .._errors import FatalError, Refusal
 from .._transport import trace
 from .._transport.blocks import lock_names
 from .._transport.lease import LeaseLostError
-from .._values.json import encode
-from .._values.providers import verdict
-from .._values.types import Shapes, read, sendable
-from . import doubts, failures, keys, questions, repeats, reruns, results, stale, timeouts
-from .machine import Phase
-from .nodes import has_owner, owner_key
-from .records import CANCEL, IN_DOUBT, OWN, is_forced, is_marked, key_of
-from .run import REPLY_STAYS, Run
+from .._values.types import Shapes, read
+from . import doubts, failures, keys, nodes, questions, results, stale, timeouts, tries
+from .records import CANCEL, OWN, is_forced, is_marked, key_of
+from .run import Run
 from .steps import (
     BETWEEN_TRIES,
     LOST_ANSWER,
@@ -50,34 +45,28 @@ from .steps import (
 
 CONTROL: list[type[BaseException]] = [LeaseLostError]
 """Exceptions that are no outcome of a step. Adapters add those that steer their frameworks."""
-DISCARDS_MAX = 100
-PAUSE_MAX = 100
-"""The longest pause between two tries, as a multiple of the first."""
-UNDOES = "undoes"
-"""Marks the failure of a step inside of which a call has followed the cancel, and has failed."""
 
 
 def cancelled(run: Run) -> TaskCancelled:
+    """Return the exception with which the running code gets the cancel."""
+    if visit := nodes.visit.get():
+        visit.note_trouble()
     return TaskCancelled(f"task {run.task.id} was cancelled")
 
 
 async def _outcome(run: Run, call: Call) -> Fields:
     if call.key.kind == "answer":
         questions.check_subject(run, call)
-    if "_purse" in vars(run.task):
+    if "_purse" in run.task.__dict__:
         run.task._purse.note_call(run, call)
     if call.scope.call and call.key.kind != "step" and not call.scope.is_of_tool:
         await _check_around(run, call, call.scope)
-    if call.visit and call.work and call.key not in run.records.by_key:
-        for visit in call.visit.around():
-            await visit.check(call) if visit.check else None
-    # After a cancel a graph stores no checkpoints, so its nodes have other ids in a replay.
-    if call.node and not run.records.owner(call.key) and CANCEL not in run.records.by_key:
-        run.records.has_nodes = True
-        run.store(owner_key(call.key), call.node)
+    if call.visit or call.node:
+        await _note_in_node(run, call)
     if run.records.is_forced:
         _check_turn(run, call)
-    free_keys(run, call)
+    if run.records.held:
+        free_keys(run, call)
     sagas = open_sagas.get()
     try:
         for saga in sagas:
@@ -90,7 +79,7 @@ async def _outcome(run: Run, call: Call) -> Fields:
             with run.changed:
                 run.keys.pass_out(call)
     if record["kind"] == "cancel":
-        if call.seen >= record["order"] and has_owner(call.key.kind, call.key.name):
+        if call.seen >= record["order"] and nodes.has_owner(call.key.kind, call.key.name):
             run.note_unshielded(call)
         raise cancelled(run)
     if call.key.kind == "child":
@@ -98,8 +87,19 @@ async def _outcome(run: Run, call: Call) -> Fields:
     if record["state"] == "unrecorded":
         assert call.error
         raise call.error
-    _check_input(run, call, record)
+    if record.get("input") != call.input:
+        _check_input(run, call, record)
     return record
+
+
+async def _note_in_node(run: Run, call: Call) -> None:
+    if call.visit and call.work and call.key not in run.records.by_key:
+        for visit in call.visit.around():
+            await visit.check(call) if visit.check else None
+    # After a cancel a graph stores no checkpoints, so its nodes have other ids in a replay.
+    if call.node and not run.records.owner(call.key) and CANCEL not in run.records.by_key:
+        run.records.has_nodes = True
+        run.store(nodes.owner_key(call.key), call.node)
 
 
 def _check_input(run: Run, call: Call, record: Fields) -> None:
@@ -116,7 +116,7 @@ def _check_input(run: Run, call: Call, record: Fields) -> None:
 def _check_turn(run: Run, call: Call) -> None:
     """Stop a call of a forced run that could take the record or the key of another one."""
     is_ordered = not run.has_branches or (run.is_ordered and not run.replay.is_adapted)
-    is_own = not call.is_adapted and not call.node and has_owner(call.key.kind, call.key.name)
+    is_own = not call.is_adapted and not call.node and nodes.has_owner(call.key.kind, call.key.name)
     if is_forced(record := run.records.by_key.get(call.key, {})):
         _check_input(run, call, record)
     if is_ordered and is_own and (before := run.records.missed_before(call)):
@@ -175,24 +175,23 @@ async def release(run: Run, scope: Scope, hold: Fields, end: int | None = None) 
     await step(run, call, await_block, Options(is_shielded=True, release=hold["hold_fence"]))
 
 
-async def _work(run: Run, call: Call, work: Callable[..., Any], *args: Any) -> None:
-    """Carry out a step or a spawn. An exception that is no outcome reaches the caller without a record."""
-    try:
-        await work(run, call, *args)
-    except BaseException as error:
-        call.error = error
-        with run.changed:
-            run.replay.recorded(call, {"kind": call.key.kind, "state": "unrecorded", "order": run.records.highest})
-            del run.records.by_key[call.key]
+def _unrecorded(run: Run, call: Call, error: BaseException) -> None:
+    """Let an exception that is no outcome reach the caller without a record."""
+    call.error = error
+    with run.lock:
+        run.replay.recorded(call, {"kind": call.key.kind, "state": "unrecorded", "order": run.records.highest})
+        del run.records.by_key[call.key]
 
 
 async def step(run: Run, call: Call, function: Callable[[], Any], options: Options) -> Any:
     """Return the result of a step, or raise its exception."""
-    call.work = functools.partial(_work, run, call, _tries, function, options)
+    call.work = functools.partial(_carry_out, run, call, function, options)
     call.is_shielded |= options.is_shielded
-    call.has_retries = options.retries is not None or call.scope.has_retries
-    call.has_timeout = options.timeout is not None or bool(call.scope.call and call.scope.call.has_timeout)
-    call.is_of_tool = call.scope.is_of_tool and not options.is_adapted
+    call.has_retries, call.has_timeout = options.retries is not None, options.timeout is not None
+    if outer := call.scope.call:
+        call.has_retries |= outer.has_retries
+        call.has_timeout |= outer.has_timeout
+        call.is_of_tool = outer.is_of_tool and not options.is_adapted
     is_own = not options.is_adapted and not call.key.is_bookkeeping
     call.is_adapted = options.is_adapted
     if is_own or call.is_reaction:
@@ -217,7 +216,7 @@ async def step(run: Run, call: Call, function: Callable[[], Any], options: Optio
         if options.retries is not None:
             record["last"] = True  # The node does not list this field.
         if cancel := run.records.by_key.get(CANCEL):
-            call.scope.has_failed_undo |= call.seen >= cancel["order"] or _undoes(record)
+            call.scope.has_failed_undo |= call.seen >= cancel["order"] or tries.undoes(record)
         failure = _failure(run, call, record, options)
         if is_own and is_marked(record) and not isinstance(failure, FatalError):
             doubts.note(call, function, options.digest, record)
@@ -251,247 +250,139 @@ def _failure(run: Run, call: Call, record: Fields, options: Options) -> BaseExce
     run.raised[id(error)] = error, record
     if call.visit:
         call.visit.note_failure(record, error)
-        record["is_reaction"] = any(one is call for _, one in call.visit.handled)
     return error
 
 
-async def _tries(run: Run, call: Call, function: Callable[[], Any], options: Options) -> None:
-    """Call the function of a step until it has a result, or no tries are left."""
-    known = run.records.by_key.get(call.key, {})
-    tries, call.last_try = known.get("tries", 0), known if "order" in known else None
-    while await _try(run, call, function, options, tries):
-        tries += 1
-
-
-async def _try(run: Run, call: Call, function: Callable[[], Any], options: Options, tries: int) -> bool:
-    """Record one try. Return whether another follows."""
-    name, left = call.key.name, max((options.retries or 0) - tries, 0)
-    is_entered = bool(run.records.entered) and call.key.path in run.records.entered
-    scope = call.inner = Scope(
-        run.task, call, call.seen, has_calls=is_entered, has_answers=stale.listed(call) is not None
-    )
-    token, began = current.set(scope), time.monotonic()
-    lent = None if running.get() else running.set(run.task)  # The threads of a pool have no context.
+async def _carry_out(run: Run, call: Call, function: Callable[[], Any], options: Options) -> None:
+    """Call the function of a step and record its outcome, until it has a result or no tries are left."""
+    task, count = run.task, 0
+    if known := run.records.by_key.get(call.key):
+        count, call.last_try = known.get("tries", 0), known if "order" in known else None
     try:
-        if call.awaits_cancel:
-            await step(run, run.call("step", "(outage)"), type(None), Options())
-        if tries and options.retries:
-            await _pause(run, call, scope, tries)
+        while True:
+            scope = call.inner = Scope(task, call, call.seen)
+            fields = await _try(run, scope, function, options, count)
+            if scope.stop_reports:
+                await run.blocking(scope.stop_reports)
+            if digest := options.digest or call.mark:
+                fields["digest"] = digest
+            if options.release:
+                fields["release"] = options.release
+            if scope.settled:
+                fields["settled"] = scope.settled
+            if scope.is_keyed and "failed" not in fields:
+                fields["keyed"] = True
+            await tries.record(run, call, fields, task._take_usage(scope))
+            if not ("retry_ms" in fields or call.awaits_cancel) or call.stage is not Stage.RUNNING:
+                return
+            count += 1
+    except BaseException as error:
+        _unrecorded(run, call, error)
+
+
+async def _try(run: Run, scope: Scope, function: Callable[[], Any], options: Options, count: int) -> Fields:
+    """Call the function once, and return the fields of its outcome."""
+    call, task, left = scope.call, run.task, max(options.retries - count, 0) if options.retries else 0
+    assert call
+    scope.has_calls = bool(run.records.entered) and call.key.path in run.records.entered
+    scope.has_answers = call.last_try is not None and stale.listed(call) is not None
+    token, began = current.set(scope), time.monotonic()
+    lent = None if running.get() else running.set(task)  # The threads of a pool have no context.
+    try:
+        if count or call.awaits_cancel or call.scope.call or task.stop or run.between.is_unsent:
+            await _await_turn(run, call, scope, count if options.retries else 0)
             began = time.monotonic()
-        if run.between.is_unsent and not call.is_free:
-            await run.blocking(run.send_usage)
-            if not run.may_begin():
-                await step(run, run.call("step", "(budget)"), type(None), Options())
-        if run.task.stop and run.stays and not call.is_free:
-            await run.blocking(run.task._purse.await_budget)
-            if not run.may_begin(call):
-                await step(run, run.call("step", "(budget)"), type(None), Options())
-        await _check_around(run, call, scope)
-        run.keys.check(run.task.id, call.key)
-        with trace.stepping(run.task, call.key, CONTROL):
-            value = await (_apply_under_key if keys.around.get() else type(run).apply)(
-                run, scope, function, options.timeout, left + 1
-            )
+        apply = _apply_under_key if keys.around.get() else type(run).apply
+        with trace.stepping(task, call.key, CONTROL):
+            value = await apply(run, scope, function, options.timeout, left + 1)
         if scope.is_cut_off:
-            raise StepError(f"step `{name}` went on after it was interrupted; do not catch BaseException")
-        if scope.is_refused:  # A framework has caught the cancel.
-            raise cancelled(run)
-        if scope.failure:
-            raise scope.failure
-        if options.is_adapted:
-            fields = {"result": sendable(value, f"the result of step `{name}`")}
-        else:
-            fields = results.stored(function, value, name, functools.partial(_lossy, run))
+            raise StepError(f"step `{call.key.name}` went on after it was interrupted; do not catch BaseException")
+        if scope.is_refused or scope.failure:  # A framework has caught the cancel or the failure.
+            raise scope.failure if scope.failure and not scope.is_refused else cancelled(run)
+        fields = tries.done(run, call, function, value)
     except BaseException as error:
         is_outcome = isinstance(error, Exception) and not isinstance(error, tuple(CONTROL)) and not scope.is_cut_off
         if not is_outcome or call.stage is Stage.WITHDRAWN or scope.is_unrecorded:
-            run.task._adopt_usage(scope)
+            task._adopt_usage(scope)
             raise
-        call.error = error
-        run.blame(scope.reply, error)
-        if isinstance(error, timeouts.OverdueError):
-            call.error, left = (
-                TimeoutError(f"step `{name}` took longer than {options.timeout} s"),
-                0 if error.is_last else left,
-            )
-            scope.is_cut_off = True
-        elif scope.is_refused and scope.seen == run.records.by_key.get(CANCEL, {}).get("order"):
-            call.error = cancelled(run)  # A framework may have wrapped it.
-        elif scope.failure:
-            call.error = scope.failure
-            await timeouts.await_tools(run, scope, "its agent failed")
-        fields = _failed(run, scope, call.error, options, tries, left)
+        is_last = isinstance(error, timeouts.OverdueError) and error.is_last
+        call.error = await _true_error(run, scope, error, options)
+        fields = tries.failed(run, scope, call.error, options, count, 0 if is_last else left)
     finally:
         current.reset(token)
         running.reset(lent) if lent else None
         if scope.calls:
-            with run.changed:
+            with run.lock:
                 run.drop(run.replay.withdraw_inside(scope))
         if scope.timed_out:
             scope.timed_out.set()
-    took_ms = int((time.monotonic() - began) * 1000)
-    if scope.stop_reports:
-        await run.blocking(scope.stop_reports)
-    for field, own in (
-        ("digest", options.digest or call.mark),
-        ("release", options.release),
-        ("took_ms", took_ms),
-        ("settled", scope.settled),
-        ("keyed", scope.is_keyed and "failed" not in fields),
-    ):
-        if own:
-            fields[field] = own
-    await _record(run, call, fields, run.task._take_usage(scope))
-    return ("retry_ms" in fields or call.awaits_cancel) and call.stage is Stage.RUNNING
+    if took_ms := int((time.monotonic() - began) * 1000):
+        fields["took_ms"] = took_ms
+    return fields
+
+
+async def _await_turn(run: Run, call: Call, scope: Scope, count: int) -> None:
+    """Wait for what comes before a try: the cancel in an outage, the pause after the last try, and a budget."""
+    if call.awaits_cancel:
+        await step(run, run.call("step", "(outage)"), type(None), Options())
+    if count:
+        await _pause(run, call, scope, count)
+    if run.between.is_unsent and not call.is_free:
+        await run.blocking(run.send_usage)
+        if not run.may_begin():
+            await step(run, run.call("step", "(budget)"), type(None), Options())
+    if run.task.stop and run.stays and not call.is_free:
+        await run.blocking(run.task._purse.await_budget)
+        if not run.may_begin(call):
+            await step(run, run.call("step", "(budget)"), type(None), Options())
+    await _check_around(run, call, scope)
+
+
+async def _true_error(run: Run, scope: Scope, error: BaseException, options: Options) -> BaseException:
+    """Return why a try has failed, if its timeout or a framework has raised something else."""
+    assert scope.call
+    scope.call.error = error
+    run.blame(scope.reply, error)
+    if isinstance(error, timeouts.OverdueError):
+        scope.is_cut_off = True
+        return TimeoutError(f"step `{scope.call.key.name}` took longer than {options.timeout} s")
+    if scope.is_refused and scope.seen == run.records.by_key.get(CANCEL, {}).get("order"):
+        return cancelled(run)
+    if scope.failure:
+        error = scope.call.error = scope.failure
+        await timeouts.await_tools(run, scope, "its agent failed")
+    return error
 
 
 async def _apply_under_key(
-    run: Run, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int
+    run: Run, scope: Scope, function: Callable[[], Any], timeout: float | None, left: int
 ) -> Any:
     assert scope.call
+    run.keys.check(run.task.id, scope.call.key)
     if not inspect.iscoroutinefunction(function):  # Its thread may outlast its timeout.
         function = keys.at_work(scope.call)(function)
     with keys.at_work(scope.call):
-        return await run.apply(scope, function, timeout, tries)
+        return await run.apply(scope, function, timeout, left)
 
 
-def _undoes(record: Fields) -> bool:
-    return isinstance(failure := record.get("result"), dict) and bool(failure.get(UNDOES))
-
-
-async def _pause(run: Run, call: Call, scope: Scope, tries: int) -> None:
+async def _pause(run: Run, call: Call, scope: Scope, count: int) -> None:
     """Wait for the sleep that the node has begun, and then until a step may begin."""
-    pause, name, goes_on_undoing = run.call("sleep", PAUSE), call.key.name, _undoes(call.last_try or {})
+    pause, name, goes_on_undoing = run.call("sleep", PAUSE), call.key.name, tries.undoes(call.last_try or {})
     pause.is_shielded |= goes_on_undoing
     try:
         await wait(run, pause, {"sleep": PAUSE, "for_ms": 0})
         if goes_on_undoing:  # Its calls must get the cancel again, or it would go on with the order.
             scope.seen = call.seen
         if not run.may_begin(run.scope.call):
-            await step(run, run.call("step", f"(try {tries + 1})"), type(None), Options())
+            await step(run, run.call("step", f"(try {count + 1})"), type(None), Options())
     except TaskCancelled:
         await run.blocking(lambda: run.note_now(BETWEEN_TRIES.format(name)))
         raise
 
 
-def _lossy(run: Run, text: str) -> None:
-    run.stop(text)
-    run.check()
-
-
-def _discarded(run: Run, scope: Scope, error: BaseException, *, is_last: bool) -> list[int]:
-    """Return the outcomes of agents that would make the next try fail too.
-
-    The node would take the calls of a parallel agent for a reaction to them.
-    """
-    causes, reply = run.causes(error), run.bad_reply(error) or 0
-    orders = scope.unhandled & {reply, *(record["order"] for record in causes)}
-    orders.update(order for record in causes for order in record.get("discard", ()))
-    if reply and reply not in orders and not is_last:
-        run._note(REPLY_STAYS)
-    return sorted(orders)[:DISCARDS_MAX]
-
-
-def _failed(run: Run, scope: Scope, error: BaseException, options: Options, tries: int, left: int) -> Fields:
-    causes = [record["order"] for record in run.causes(error)]
-    failure = failures.described(error)
-    fields = {"result": failure, "failed": True, "causes": causes}
-    if doubts.is_in_doubt(scope, error):
-        failure[IN_DOUBT] = fields["in_doubt"] = True
-        if scope.call and scope.call.visit:
-            failure.update(call=repeats.subject(scope.call), round=scope.call.visit.round)
-    if scope.has_failed_undo:
-        failure[UNDOES] = True
-        run.records.entered.add(scope.path)  # Its next try must get the cancel inside, also in this execution.
-    if scope.has_answers:
-        failure["stale"] = stale.after(scope, error, max(run.records.highest, run.newest_order))
-    if causes and scope.call and scope.call.visit:
-        failure["inner"] = reruns.inner_keys(run, scope, scope.call.visit, error)[:DISCARDS_MAX]
-    kind = verdict(error)
-    is_last = not left or isinstance(kind, FatalError)
-    if scope.has_retries and (discard := _discarded(run, scope, error, is_last=is_last)):
-        fields["discard"] = discard
-    if is_last:
-        # Inside of a tool or a try that has ended, a `FatalError` may say only that.
-        is_own = not (
-            options.is_adapted or scope.is_of_tool or any(it.timed_out or it.failure for it in steps_from(scope))
-        )
-        return {**fields, "last": options.retries is not None or (is_own and isinstance(error, FatalError))}
-    pause_ms = round(options.backoff * min(2**tries, PAUSE_MAX) * 1000)
-    return {**fields, "retry_ms": kind.retry_ms if isinstance(kind, RateLimitedError) else pause_ms}
-
-
-def _is_provider_down(call: Call, record: Fields) -> bool:
-    """Whether attempts would repeat this failure until the grace period has ended."""
-    if record["state"] != "failed" or record.get("last") or call.is_shielded or not call.error:
-        return False
-    return isinstance(kind := verdict(call.error), (OutageError, RateLimitedError)) and kind is not call.error
-
-
-async def _record(run: Run, call: Call, fields: Fields, usage: Fields) -> None:
-    task, key = run.task, call.key
-    fields.update(call.fields(), task=task.id, fence=task.fence, name=key.name, checked=True)
-    if usage:
-        fields["usage"] = usage
-    if fields["result"] is None:
-        del fields["result"]
-
-    async def send() -> None:
-        reply = await _send(run, fields)
-        record = {
-            **fields,
-            "kind": "step",
-            "state": "failed" if "failed" in fields else "done",
-            "order": reply["order"],
-        }
-        if reply.get("existing"):
-            only = {name: fields[name] for name in ("name", "occurrence", "inside") if name in fields}
-            record = next(one for one in (await run.blocking(lambda: run.read(**only)))[0] if one["kind"] == "step")
-        with run.changed:
-            run.heard(reply)
-            if "retry_ms" not in fields:
-                call.awaits_cancel = bool(reply.get("cancelling")) and _is_provider_down(call, record)
-                return None if call.awaits_cancel else run.replay.recorded(call, record)
-            call.last_try = record
-            run.records.by_key.pop(Key(key.path, "sleep", PAUSE, 1), None)
-            for inner in run.records.by_key.values() if reply.get("reopened") else ():
-                if inner.get("order") in reply["reopened"]:
-                    inner["reopened"] = True
-            return None
-
-    try:
-        if run.output.needs_flush:
-            await run.blocking(run.output.flush)
-        if run.replay.phase is not Phase.GONE:
-            await run.write(send)
-    except (SynodError, StepError) as error:
-        if not isinstance(error, UnknownError):  # Otherwise it may be counted.
-            task._count(usage)
-        what = f"record step `{key.name}`"
-        if isinstance(error, StepError):
-            error = StepError(f"cannot {what}: {error}")
-        cause = run.explained(error, what) if isinstance(error, Refusal) else error
-        if not task.lost:  # A handler would take it for a failure of the step.
-            run.abort(cause)
-        raise cause from None
-
-
-async def _send(run: Run, fields: Fields) -> Fields:
-    value = fields.get("result")
-    text = encode(encoded(dict(fields)) if isinstance(value, bytes) else fields)
-    try:
-        if (len(value) if isinstance(value, (bytes, str)) else len(text)) <= results.BODY_MAX:
-            return await run.send_step(text)
-    except Refusal as refusal:
-        is_small = len(value if isinstance(value, bytes) else encode(value)) < 200
-        if refusal.code not in ("invalid", "too_large") or is_small:
-            raise
-    return await run.send_step(encode(await run.blocking(lambda: results.in_blob(run.task._client, fields))))
-
-
 async def spawn(run: Run, call: Call, queue: str, shapes: Shapes, body: Any, terms: Fields) -> Child[Any]:
     """Return the recorded child, or push it."""
-    call.work = functools.partial(_work, run, call, _push, queue, body, terms)
+    call.work = functools.partial(_push, run, call, queue, body, terms)
     call.scope.unhandled.clear()
     _check_input(run, call, run.records.by_key.get(call.key, {}))  # A failed child would go on with its old body.
     await doubts.check_spawn(run, call)
@@ -516,7 +407,9 @@ async def _push(run: Run, call: Call, queue: str, body: Any, terms: Fields) -> N
             await run.blocking(run.output.flush)
         await run.write(send)
     except Refusal as refusal:
-        raise (run.explained(refusal, "spawn") if refusal.code == "stale" else refusal) from None
+        _unrecorded(run, call, run.explained(refusal, "spawn") if refusal.code == "stale" else refusal)
+    except BaseException as error:
+        _unrecorded(run, call, error)
 
 
 async def gather(run: Run, call: Call, children: Sequence[Child[Any]], return_exceptions: bool) -> list[Any]:

@@ -5,6 +5,7 @@
 
 The event loop tells the run of each callback that its program schedules; the function of a plain step does not count.
 Nothing is delivered while a request is on its way, so the run knows all lower numbers.
+Until its first branch, a new step has no other call to be ordered with: it begins and is delivered without a tick.
 """
 
 from __future__ import annotations
@@ -101,7 +102,7 @@ class OrderedRun(Run):
 
     def __init__(self, task: Task[Any]) -> None:
         super().__init__(task)
-        self.has_moved = self.has_timers = False
+        self.has_moved, self.has_timers = True, False
         self.timeouts: list[asyncio.TimerHandle] = []
         self._woken: object = None
         """The branch that has got an outcome since the last tick. All others were at rest then."""
@@ -123,12 +124,12 @@ class OrderedRun(Run):
         self._moved = self._next_request = 0.0
         self._is_reacting = self._is_unwinding = self._spins = False
 
-    def _count(self, kind: str, name: str, input: int | None) -> Call:
-        self.has_moved |= not self.scope.has_calls  # The callbacks of a step count only from its first call.
+    def _count(self, scope: Scope, kind: str, name: str, input: int | None) -> Call:
+        self.has_moved |= not scope.has_calls  # The callbacks of a step count only from its first call.
         if self._loop is None:
             with suppress(RuntimeError):  # A thread makes the call.
                 _watch(asyncio.get_running_loop())
-        return super()._count(kind, name, input)
+        return self.replay.call_with(scope, kind, name, input)
 
     async def outcome(self, call: Call) -> Fields:
         loop = asyncio.get_running_loop()
@@ -141,12 +142,16 @@ class OrderedRun(Run):
         owner = self._bodies.get(call.scope.call) if call.scope.call else self.task._coroutine
         branch = asyncio.current_task()
         self.has_branches |= owner is not branch
-        self.replay.open(call)
-        if branch is self._woken and self._is_next(call):
-            return self.replay.deliver(call)
+        is_alone = not self.has_moved and self._is_alone(call) and self.replay.is_new(call) and self.may_begin(call)
+        if is_alone:
+            call.scope.calls[call] = None
+        else:
+            self.replay.open(call)
+            if branch is self._woken and self._is_next(call):
+                return self.replay.deliver(call)
         self._moved = loop.time()
         waiter = self._waiters[call] = _Waiter(loop.create_future(), contextvars.copy_context(), self._moved, branch)
-        self._wake()
+        self._begin(call) if is_alone else self._wake()
         try:
             record = await waiter.future
         except asyncio.CancelledError:
@@ -158,6 +163,13 @@ class OrderedRun(Run):
         self.check()
         assert record
         return record
+
+    def _is_alone(self, call: Call) -> bool:
+        """Whether no other call is open, and the driver has nothing to do."""
+        if self.has_branches or len(self._waiters) > (call in self._waiters):
+            return False
+        is_driving = self._tick or self._writes or self._request or self._spared is not None
+        return not (is_driving or self.replay.has_new_waits or self.replay.is_adapted)
 
     def _is_next(self, call: Call) -> bool:
         """Whether the next tick would only deliver the result of this call, so that it need not wait for that."""
@@ -348,8 +360,16 @@ class OrderedRun(Run):
         finally:
             del self._bodies[call]
             self.replay.running.discard(call)
-            if self._tick is None:
+            if self._is_alone(call) and self._may_take(call):
+                self._moved = self._loop.time()
+                self._waiters[call].future.set_result(self.replay.deliver(call))
+                self.has_moved = False  # The program was at rest when this step began.
+            elif self._tick is None:
                 self._look()
+
+    def _may_take(self, call: Call) -> bool:
+        ready, waiter = self.replay.ready.get(call), self._waiters.get(call)
+        return bool(ready and ready[1]["state"] == "done" and waiter and not waiter.future.done() and not self.is_over)
 
     async def apply(self, scope: Scope, function: Callable[[], Any], timeout: float | None, tries: int) -> Any:
         if inspect.iscoroutinefunction(function):
@@ -399,9 +419,8 @@ class OrderedRun(Run):
             self._writes -= 1
 
     async def send_step(self, fields: str) -> Fields:
-        recorder = self.task._recorder
-        reply = recorder and await recorder.record_async(fields)
-        return reply or await self.task._client._send_async("queue/step", fields)
+        shared = self.task._recorder and self.task._recorder.record_soon(fields)
+        return (shared and await shared) or await self.task._client._send_async("queue/step", fields)
 
     async def blocking(self, function: Callable[[], T]) -> T:
         return await asyncio.get_running_loop().run_in_executor(self.task._async_client._threads, function)

@@ -38,9 +38,10 @@ class Dropped:
         if not (newest := self._newest.pop(None, None)):
             return
         made, name, scope, seen = newest
+        if scope.seen != seen or scope.is_cut_off or sys.exc_info()[1]:
+            return
         is_hold = not inspect.iscoroutine(made)
-        is_used = made._is_entered if is_hold else inspect.getcoroutinestate(made) != inspect.CORO_CREATED
-        if is_used or scope.seen != seen or scope.is_cut_off or sys.exc_info()[1]:
+        if made._is_entered if is_hold else inspect.getcoroutinestate(made) != inspect.CORO_CREATED:
             return
         kept = weakref.ref(made)
         del made, newest

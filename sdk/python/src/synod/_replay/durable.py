@@ -12,7 +12,7 @@ import math
 import random
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, ParamSpec, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, ParamSpec, TypeVar, overload
 
 from .._client.repeats import steps_from
 from .._errors import FailedError, FatalError
@@ -72,7 +72,7 @@ class _Calls:
 
     @property
     def _own(self) -> Task[Any]:
-        return self._task or cast("Task[Any]", self)
+        return self._task or self  # type: ignore[return-value]
 
     def _watched(self, name: str, made: T) -> T:
         run = self._own._run
@@ -99,7 +99,8 @@ class _Calls:
         whole = checksum([args, kwargs]) if given is not None and run.records.has_old_inputs else None
         is_old = whole is not None and (run.scope.path, "step", name, whole) in run.records.by_input
         (call := run.call("step", name, whole if is_old else given)).input = given
-        return self._watched(name, calls.step(run, call, functools.partial(function, *args, **kwargs), options))
+        made = calls.step(run, call, functools.partial(function, *args, **kwargs), options)
+        return run.dropped.watch(made, name, call.scope)
 
     def _call_each(self, name: str, items: Iterable[Any], function: Any, terms: batches.Terms) -> Later[list[Any]]:
         if not callable(function) or terms.concurrency < 1:

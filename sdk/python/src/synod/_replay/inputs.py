@@ -22,27 +22,28 @@ _SCALARS = (int, float, type(None))
 def input_of(args: Sequence[Any], kwargs: dict[str, Any]) -> int | None:
     """Return the checksum of a call, or `None` if it has no arguments."""
     try:
-        return checksum([_sample(args, VALUES // 2), _sample(kwargs, VALUES // 2)]) if args or kwargs else None
+        named = kwargs and _sample(kwargs, VALUES // 2)
+        return checksum([_sample(args, VALUES // 2), named]) if args or kwargs else None
     except (AttributeError, RuntimeError):  # Another thread changes it.
         return None
 
 
 def _sample(value: Any, budget: int) -> Any:
+    if isinstance(value, dict):
+        if len(value) > budget:
+            members = (*islice(value.items(), budget // 2), *islice(reversed(value.items()), budget // 2))
+            return [len(value), _sample(dict(members), budget)]
+        each = (budget - 1) // (len(value) or 1)
+        return {name: one if type(one) in _SCALARS else _sample(one, each) for name, one in value.items()}
     if isinstance(value, str):
         if len(value) <= CHARACTERS:
             return value
         end = CHARACTERS * max(budget, 1)
         ends = value if len(value) <= 2 * end else value[:end] + value[-end:]
         return [len(value), zlib.crc32(ends.encode(errors="replace"))]
-    if isinstance(value, _SCALARS):
-        return value
     if isinstance(value, (list, tuple)):
         if len(value) > budget:
             return [len(value), _sample([*value[: budget // 2], *value[len(value) - budget // 2 :]], budget)]
-        return [_sample(one, (budget - 1) // len(value)) for one in value]
-    if not isinstance(value, dict):
-        return _sample(data_of(value), budget)
-    if len(value) > budget:
-        members = (*islice(value.items(), budget // 2), *islice(reversed(value.items()), budget // 2))
-        return [len(value), _sample(dict(members), budget)]
-    return {name: _sample(one, (budget - 1) // len(value)) for name, one in value.items()}
+        each = (budget - 1) // (len(value) or 1)
+        return [one if type(one) in _SCALARS else _sample(one, each) for one in value]
+    return value if isinstance(value, _SCALARS) else _sample(data_of(value), budget)

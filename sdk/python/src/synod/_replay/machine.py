@@ -133,6 +133,13 @@ class Replay:
             call.visit.note(call)
         return call
 
+    def is_new(self, call: Call) -> bool:
+        """Whether a step or a spawn comes after all that earlier runs have recorded, and before any cancel."""
+        records = self.records
+        if not call.work or call.key in records.by_key or CANCEL in records.by_key or records.withdrawal(call.key):
+            return False
+        return not records.unclaimed(call.key.inside, is_acted_on) and not call.node
+
     def open(self, call: Call) -> None:
         """Take a call that the program has begun to await."""
         call.scope.calls[call] = None
@@ -149,6 +156,8 @@ class Replay:
         self.waits.pop(call, None)
         self.ready[call] = outcome
         if self._is_ordered:
+            if len(self.ready) == 1:
+                self._lowest.clear()
             heapq.heappush(self._lowest, (outcome[0], call.place, call))
         return True
 

@@ -6,9 +6,7 @@ would get one of their records. Therefore a record names the node of each such c
 
 from __future__ import annotations
 
-import asyncio
 import hashlib
-import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -35,13 +33,11 @@ class Visit:
         """The errors of its tools that their model must not read."""
         self.has_skipped = False
         """Whether one of its graphs was resumed, so that `calls` lacks those of finished nodes."""
-        self.falls_back = False
-        """Whether its calls after a failure are fallbacks."""
+        self.has_trouble: bool = outer is not None and outer.has_trouble
+        """Whether it has got a failure or the cancel, or has begun after that. Its calls follow it (rules 3 and 8)."""
         self.error: BaseException | None = None
         """The newest failure of a call."""
         self.calls: list[Call] = []
-        self.handled: list[tuple[BaseException, Call]] = []
-        """Those that were made in the handler of an exception."""
         self.check: Callable[[Call], Awaitable[None]] | None = None
         """Awaited before a step or a child that has no record."""
         self.failures: dict[int, tuple[Fields, int]] = {}
@@ -60,9 +56,13 @@ class Visit:
             one.has_graph = True
             one.has_skipped |= is_resumed
 
+    def note_trouble(self) -> None:
+        for one in self.around():
+            one.has_trouble = True
+
     def note_failure(self, record: Fields, error: BaseException) -> None:
         for one in self.around():
-            one.error = error
+            one.error, one.has_trouble = error, True
             one.failures.setdefault(record["order"], (record, len(one.calls)))
 
     def calls_after(self, order: int) -> list[Call]:
@@ -70,61 +70,14 @@ class Visit:
 
     def note(self, call: Call) -> None:
         self.calls.append(call)
-        if (error := handled_error()) and not call.key.is_bookkeeping and call.key.kind in ("step", "child"):
-            self.handled.append((error, call))
         if self.outer:
             self.outer.note(call)
 
     def forget(self) -> None:
-        self.calls, self.handled, self.failures = [], [], {}
+        self.calls, self.failures = [], {}
 
 
 visit: ContextVar[Visit | None] = ContextVar("synod_visit", default=None)
-handling: ContextVar[BaseException | None] = ContextVar("synod_handling", default=None)
-"""Carries the exception of a handler to the threads and coroutines in which a framework makes its calls."""
-
-
-def handled_error() -> BaseException | None:
-    """Return the exception in whose handler a node is."""
-    if not (own := visit.get()):
-        return None
-    return sys.exc_info()[1] or handling.get() or next((one.error for one in own.around() if one.falls_back), None)
-
-
-@contextmanager
-def in_handler(error: BaseException | None = None) -> Iterator[None]:
-    """Let the threads and coroutines of a block know that error, or else the one that is being handled."""
-    token = handling.set(error or handled_error())
-    try:
-        yield
-    finally:
-        handling.reset(token)
-
-
-class _Carrier:
-    """Makes the tasks of an event loop. Those that a node starts in a handler know its exception."""
-
-    def __init__(self, plain: Any) -> None:
-        self._plain = plain
-
-    def __call__(self, loop: asyncio.AbstractEventLoop, work: Any, **named: Any) -> Any:
-        error = sys.exc_info()[1] if visit.get() else None
-        own = self._carried(work, error) if error else work
-        task = self._plain(loop, own, **named) if self._plain else asyncio.Task(own, loop=loop, **named)
-        if error:  # It may be cancelled before it begins.
-            task.add_done_callback(lambda _: work.close())
-        return task
-
-    @staticmethod
-    async def _carried(work: Any, error: BaseException) -> Any:
-        handling.set(error)
-        return await work
-
-
-def carry_handlers(loop: asyncio.AbstractEventLoop) -> None:
-    """Let a tool know its handler also through `asyncio.gather`, and through the wrappers of LangChain."""
-    if not isinstance(plain := loop.get_task_factory(), _Carrier):
-        loop.set_task_factory(_Carrier(plain))
 
 
 @contextmanager

@@ -19,7 +19,7 @@ Reply = dict[str, Any] | None
 """`None` if the task has to send the step itself."""
 Waiter = Future[Reply] | asyncio.Future[Reply]
 
-TURNS = 4
+TURNS = 2
 """How many turns of the loop lead from the record of one step to the end of the next."""
 STEPS_MAX = 100
 STEP_BYTES = 32 << 10
@@ -63,13 +63,13 @@ class Recorder:
             return None
         return waiter.result()
 
-    async def record_async(self, fields: str) -> Reply:
+    def record_soon(self, fields: str) -> asyncio.Future[Reply] | None:
         """Send a step from a coroutine."""
         if (command := self._shared(fields)) is None or not self._is_in_loop():
             return None
         waiter: asyncio.Future[Reply] = self._loop.create_future()
         self._add(command, waiter)
-        return await waiter
+        return waiter
 
     def _add(self, command: str, waiter: Waiter) -> None:
         self._steps.append((command, waiter))

@@ -107,14 +107,10 @@ def inner_keys(run: Run, scope: Scope, visit: Visit, error: BaseException) -> li
     return [] if is_followed or any(one.get("last") or "child" in one for one in failures) else keys_of(failures)
 
 
-def _handlers(run: Run, visit: Visit, error: BaseException, failures: list[Fields]) -> list[Call]:
-    """Return the steps of the node that have followed an error, and so may have undone earlier ones."""
-    errors = list(providers.chain(error))
-    # If a handler's own call has failed, a replay comes to it again, as long as the first failure has a record.
-    contexts = [(one, one.__context__) for one in errors if one.__context__]
-    errors += [first for one, first in contexts if id(one) not in run.raised or id(first) not in run.raised]
-    inside = [call for one, call in visit.handled if acts(call) and any(one is other for other in errors)]
-    return inside + [call for one in failures for call in visit.calls_after(one["order"]) if call.node and acts(call)]
+def _is_followed(visit: Visit, failures: list[Fields]) -> bool:
+    """Whether a step or a tool of the program has followed one of these failures, and so may have undone others."""
+    later = (call for one in failures for call in visit.calls_after(one["order"]))
+    return any((call.node or call.is_reaction) and acts(call) for call in later)
 
 
 def stays(run: Run, tool: Visit, error: Exception) -> bool:
@@ -124,7 +120,7 @@ def stays(run: Run, tool: Visit, error: Exception) -> bool:
         return False
     later = (call for one in failures for call in tool.outer.calls_after(one["order"]))
     is_followed = any(call.node and acts(call) and call.scope is own[0].scope for call in later)
-    return is_followed or bool(_handlers(run, tool, error, failures)) or any(one.get("last") for one in failures)
+    return is_followed or _is_followed(tool, failures) or any(one.get("last") for one in failures)
 
 
 def has_waited(run: Run, tool: Visit, error: Exception) -> bool:
@@ -179,8 +175,8 @@ def retry(run: Run, visit: Visit, node: str | None, name: str, error: Exception,
         return True
     if CANCEL in run.records.by_key and not is_idle:  # Only another attempt can go on with a compensation.
         return False
-    if _handlers(run, visit, error, failures):
-        why = "a step has handled its error"
+    if _is_followed(visit, failures):
+        why = "a step has followed its failure"
     elif any(one.get("last") for one in failures) or isinstance(error, ChildFailedError) or id(error) in run.expired:
         why = "the failure of its call is final"
     elif not (failures or acting or visit.has_skipped or type(error).__name__ == TIMEOUT or providers.verdict(error)):

@@ -34,7 +34,19 @@ from .machine import Need, Phase, Replay
 from .output import Output
 from .records import CANCEL, Records
 from .results import BODY_MAX, advice, from_blob, in_blob
-from .steps import LOST_ANSWER, NAME_MAX, Call, Fields, Key, Scope, StepError, Suspended, TaskCancelled, shortened
+from .steps import (
+    LOST_ANSWER,
+    NAME_MAX,
+    Call,
+    Fields,
+    Key,
+    Scope,
+    StepError,
+    Suspended,
+    TaskCancelled,
+    current,
+    shortened,
+)
 from .turns import Turns
 
 if TYPE_CHECKING:
@@ -96,8 +108,9 @@ class Run:
         self.replay = Replay(task, self.records, is_ordered=self.is_ordered)
         self.between = Between(self.replay)
         self.output = Output(self._emit, claimed.emitted or 0)
-        self.changed = threading.Condition()
+        self.lock = threading.RLock()
         """Guards the machine against threads."""
+        self.changed = threading.Condition(self.lock)
         self.is_checked = True
         """Whether a skipped record stops the run."""
         self.has_branches = False
@@ -148,6 +161,9 @@ class Run:
 
     # What a driver provides.
 
+    def _count(self, scope: Scope, kind: str, name: str, input: int | None) -> Call:
+        raise NotImplementedError
+
     async def outcome(self, call: Call) -> Fields:
         """Open a call, carry it out if it is new, and return its record when its turn has come."""
         raise NotImplementedError
@@ -197,19 +213,17 @@ class Run:
 
     @property
     def scope(self) -> Scope:
-        return self.task._step() or self.replay.root
+        step = current.get()
+        return step if step and step.task is self.task else self.replay.root
 
     def call(self, kind: str, name: str, input: int | None = None) -> Call:
         """Count a call."""
         if not isinstance(name, str) or not 0 < len(name.encode()) <= NAME_MAX:
             raise StepError(f"the name of a {kind} is a text of 1 to {NAME_MAX} bytes, not {name!r:.60}")
-        with self.changed:
-            call = self._count(kind, name, input)
+        with self.lock:
+            call = self._count(self.scope, kind, name, input)
         call.input = input
         return call
-
-    def _count(self, kind: str, name: str, input: int | None) -> Call:
-        return self.replay.call_with(self.scope, kind, name, input)
 
     @contextmanager
     def running_agent(self) -> Iterator[None]:
@@ -238,7 +252,7 @@ class Run:
 
     def check(self) -> None:
         """Raise an exception if the function must not go on."""
-        if self.is_over:
+        if self.replay.is_over or self.task.lost:
             scope = self.task._step()
             while scope and scope.call:
                 scope.is_cut_off, scope = True, scope.call.scope

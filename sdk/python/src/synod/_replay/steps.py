@@ -225,7 +225,7 @@ class Call:
     visit: Any = None
     """The run of the node in which anything makes it."""
     is_reaction: bool = False
-    """Whether it is a tool that the program calls in the handler of an exception. That may be a compensation."""
+    """Whether it is a tool that the program itself calls after its node has got a failure or the cancel."""
     is_of_model: bool = False
     is_of_thread: bool = False
     """Whether it is a step that a thread of the program makes."""

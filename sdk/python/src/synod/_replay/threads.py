@@ -101,17 +101,17 @@ class ThreadedRun(Run):
         with super().running_agent():
             yield
 
-    def _count(self, kind: str, name: str, input: int | None) -> Call:
+    def _count(self, scope: Scope, kind: str, name: str, input: int | None) -> Call:
         own = caller.get() or threading.get_ident()
         caller.set(None)
         # Threads come in another order in each run, so equal names are told apart only by their arguments.
         is_branch = own != self.task._interrupt._thread and kind in ("step", "child")
         is_checked = self.is_checked and not self.replay.is_adapted
-        if is_branch and is_checked and self._callers.setdefault((self.scope, kind, name, input), own) != own:
+        if is_branch and is_checked and self._callers.setdefault((scope, kind, name, input), own) != own:
             self.stop(f"threads call the {kind} `{name}` alike, and may swap its results; give each its own name")
         if is_branch and input is not None:
             self._await_owner(kind, name, input)
-        call = super()._count(kind, name, input)
+        call = self.replay.call_with(scope, kind, name, input)
         call.is_of_thread = is_branch and kind == "step" and not call.node and not self.replay.agents
         return call
 
@@ -133,7 +133,7 @@ class ThreadedRun(Run):
 
     async def outcome(self, call: Call) -> Fields:
         replay = self.replay
-        with self.changed:
+        with self.lock:
             if self.task._interrupt._thread != threading.get_ident():
                 self.has_branches = True
                 self._has_own_branches |= not replay.agents
@@ -150,7 +150,7 @@ class ThreadedRun(Run):
                 await call.work()
             return record
         finally:
-            with self.changed:
+            with self.lock:
                 replay.withdraw(call)
                 replay.running.discard(call)
                 self._moved = time.monotonic()
@@ -159,7 +159,7 @@ class ThreadedRun(Run):
     def _wait(self, call: Call) -> Fields | None:
         """Return the record of a call, or `None` when it has begun."""
         replay = self.replay
-        with self.changed:
+        with self.lock:
             while True:
                 self.check()
                 if call.stage is Stage.WITHDRAWN or (call.scope.is_cut_off and not (call.terms and call.error)):
@@ -242,11 +242,11 @@ class ThreadedRun(Run):
         return (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
 
     def stir(self) -> None:
-        with self.changed:
+        with self.lock:
             self.changed.notify_all()
 
     def end(self, error: BaseException | None) -> None:
-        with self.changed:
+        with self.lock:
             self.close(error)
             self.changed.notify_all()
             # The next run would pay again for the steps of other threads.

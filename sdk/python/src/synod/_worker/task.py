@@ -22,7 +22,6 @@ from .._errors import Refusal, UnknownError
 from .._lazy import Lazy
 from .._meter.purse import Purse, Reservation, covering
 from .._record import encoded
-from .._replay.calls import DISCARDS_MAX
 from .._replay.coroutines import OrderedRun
 from .._replay.durable import AsyncSteps, Steps
 from .._replay.questions import Questions
@@ -31,6 +30,7 @@ from .._replay.records import CANCEL
 from .._replay.run import Run
 from .._replay.steps import RejectedError, Scope, Suspended, Terms, current, running
 from .._replay.threads import ThreadedRun
+from .._replay.tries import DISCARDS_MAX
 from .._transcript.writer import Transcript
 from .._transport import trace as _trace
 from .._transport.http import log
