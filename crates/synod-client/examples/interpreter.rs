@@ -63,7 +63,7 @@ async fn scripted(run: &Run, op: &Value, step: RunningStep) -> Result<Value, Fai
     if how == "ok" {
         Ok(op["result"].clone())
     } else {
-        Err(Failure { reason: error.into(), is_fatal: how == "no" })
+        Err(if how == "no" { Failure::fatal(error) } else { Failure::new(error) })
     }
 }
 

@@ -44,28 +44,45 @@ const REFUSALS_MAX: usize = 100_000;
 const REJECTED: &str = "rejected for its caller: ";
 
 /// Why a function or a step has failed. Every error converts into it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Eq)]
 pub struct Failure {
     /// The reason, for people.
     pub reason: String,
     /// Whether another attempt would fail in the same way.
     pub is_fatal: bool,
+    /// The numbers of the recorded failures that it passes on.
+    causes: Vec<u64>,
+}
+
+impl PartialEq for Failure {
+    fn eq(&self, other: &Failure) -> bool {
+        (&self.reason, self.is_fatal) == (&other.reason, other.is_fatal)
+    }
 }
 
 impl Failure {
     /// A failure after which the task is tried again.
     pub fn new(reason: impl Into<String>) -> Failure {
-        Failure { reason: reason.into(), is_fatal: false }
+        Failure::of(reason.into(), false)
     }
 
     /// A failure after which the task is dead.
     pub fn fatal(reason: impl Into<String>) -> Failure {
-        Failure { reason: reason.into(), is_fatal: true }
+        Failure::of(reason.into(), true)
     }
 
     /// The same, and if the task is a call, its caller reads this reason.
     pub fn rejected(reason: impl std::fmt::Display) -> Failure {
         Failure::fatal(format!("{REJECTED}{reason}"))
+    }
+
+    /// Puts words before its reason. It still passes on the failure of its step, which a new `Failure` does not.
+    #[must_use]
+    pub fn context(mut self, words: impl std::fmt::Display) -> Failure {
+        if !self.is_cancel() && !self.reason.starts_with(REJECTED) {
+            self.reason = format!("{words}: {}", self.reason);
+        }
+        self
     }
 
     /// Whether the task was cancelled. Shielded steps can compensate until its [grace period](RunOptions::cancel_grace) has passed.
@@ -77,7 +94,16 @@ impl Failure {
     fn of_node(error: Error) -> Failure {
         let is_fatal =
             matches!(&error, Error::Refused(no) if no.code != "stale" && no.retry_after_ms.is_none());
-        Failure { reason: error.to_string(), is_fatal }
+        Failure::of(error.to_string(), is_fatal)
+    }
+
+    fn of(reason: String, is_fatal: bool) -> Failure {
+        Failure { reason, is_fatal, causes: Vec::new() }
+    }
+
+    /// Lets it stand for a recorded failure.
+    fn recorded(self, record: &StepsStep) -> Failure {
+        Failure { causes: record.order.into_iter().collect(), ..self }
     }
 }
 
@@ -108,8 +134,6 @@ struct State {
     grace_ms: Option<u64>,
     /// A warning that the node does not have yet.
     warning: Option<String>,
-    /// The reasons of the failures that the function has got, with the numbers of their records.
-    thrown: Vec<(String, Vec<u64>)>,
     /// The calls that it has made after it got its cancel, and that no shield covers.
     unshielded: Vec<Key>,
     /// Pieces of output outside of steps that an earlier attempt has emitted.
@@ -291,25 +315,6 @@ impl Run {
                 false => Failure::new(format!("{what:.200}; {rule}{OTHER_CODE}")),
             }));
         });
-    }
-
-    /// Notes that the function gets a recorded failure.
-    fn thrown(&self, failure: Failure, record: &StepsStep) -> Failure {
-        self.passing_on(failure, record.order.into_iter().collect())
-    }
-
-    /// Notes that a failure stands for the records with these numbers.
-    fn passing_on(&self, failure: Failure, causes: Vec<u64>) -> Failure {
-        self.with(|state| state.thrown.push((failure.reason.clone(), causes)));
-        failure
-    }
-
-    /// The records of the newest failure whose reason this one repeats.
-    fn causes(&self, failure: &Failure) -> Vec<u64> {
-        let is_quoted =
-            |reason: &str| failure.reason == reason || !reason.is_empty() && failure.reason.ends_with(reason);
-        self.with(|state| state.thrown.iter().rfind(|it| is_quoted(&it.0)).map(|it| it.1.clone()))
-            .unwrap_or_default()
     }
 
     /// Ends the run if a result is erased. The function would take an error for the outcome, and repeat or undo the effect.

@@ -40,10 +40,10 @@ impl From<Trouble> for Failure {
             Trouble::Away(why) => Failure::new(format!("the agent is unavailable: {why}")),
             Trouble::Broken(why) => Failure::new(format!("cannot call the agent: {why}")),
             // Invalid parameters, or a content type that it does not take.
-            Trouble::Rpc(code, why) => Failure {
-                reason: format!("the agent has answered with the error {code}: {why}"),
-                is_fatal: matches!(code, -32602 | -32005),
-            },
+            Trouble::Rpc(code, why) => {
+                let reason = format!("the agent has answered with the error {code}: {why}");
+                if matches!(code, -32602 | -32005) { Failure::fatal(reason) } else { Failure::new(reason) }
+            }
         }
     }
 }

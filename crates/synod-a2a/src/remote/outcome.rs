@@ -104,8 +104,11 @@ impl Outcome {
 
     pub fn failure(&self) -> Failure {
         let reason = format!("the task of the agent is {}: {}", self.state, self.text);
-        let is_fatal = matches!(&*self.state, "rejected" | "auth-required");
-        Failure { reason: reason.trim_end_matches([':', ' ']).to_owned(), is_fatal }
+        let reason = reason.trim_end_matches([':', ' ']);
+        match &*self.state {
+            "rejected" | "auth-required" => Failure::fatal(reason),
+            _ => Failure::new(reason),
+        }
     }
 }
 

@@ -110,7 +110,7 @@ impl Run {
         let settled: Vec<Settled<T>> = self.step_with(name, options.step.only_shield(), all).await?;
         Ok(settled
             .into_iter()
-            .map(|it| it.map_err(|(reason, is_fatal)| Failure { reason, is_fatal }))
+            .map(|it| it.map_err(|(reason, is_fatal)| Failure::of(reason, is_fatal)))
             .collect())
     }
 
@@ -140,8 +140,7 @@ impl Run {
         let (count, all) = (failures.len(), outcomes.len());
         let reason =
             format!("{count} of {all} items have failed, the first with: {}", failures.first()?.reason);
-        let own = Failure { reason, is_fatal: failures.iter().any(|it| it.is_fatal) };
         let causes = self.with(|state| state.failures_inside(&INSIDE.try_with(String::clone).ok()));
-        Some(self.passing_on(own, causes))
+        Some(Failure { reason, is_fatal: failures.iter().any(|it| it.is_fatal), causes })
     }
 }

@@ -85,8 +85,7 @@ impl Run {
 
     /// Ends the attempt with a failure, so that the next one repeats that step under its own key.
     async fn end_after(&self, text: String, failure: &Failure) {
-        let own = Failure::new(format!("{text}: {}", failure.reason));
-        self.end_with(self.passing_on(own, self.causes(failure))).await
+        self.end_with(failure.clone().context(text)).await
     }
 
     /// Warns of the failures in doubt that the function has passed over, for example with a fallback.

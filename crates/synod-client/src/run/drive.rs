@@ -182,7 +182,7 @@ impl Run {
             fatal: failure.is_fatal,
             reject: rejection.is_some(),
             outage: failure.reason.ends_with(super::OTHER_CODE),
-            causes: self.causes(&failure),
+            causes: failure.causes.clone(),
             ..Default::default()
         };
         if self.space.send(&fail).await?.state == "dead" && !fail.causes.is_empty() {

@@ -103,10 +103,8 @@ impl Run {
         for child in self.with(|state| state.replay.scope(&inside).children[earlier..].to_vec()) {
             self.end_of(&[child], true).await?;
         }
-        // An undo may fail with the same words.
-        let causes = self.causes(&failure);
         loop {
-            let Some(undo) = saga.undos().pop() else { return Err(self.passing_on(failure, causes)) };
+            let Some(undo) = saga.undos().pop() else { return Err(failure) };
             undo(self.clone()).await?;
         }
     }

@@ -231,7 +231,7 @@ impl Run {
         }
         let about: Value = Run::result(&record)?;
         let reason = about["message"].as_str().unwrap_or("the step has failed").to_owned();
-        let failure = Failure { reason, is_fatal: about["fatal"] == true };
+        let failure = Failure::of(reason, about["fatal"] == true).recorded(&record);
         if is_marked(&record) {
             self.note_doubt(&call.key, Doubt::Failed(failure.clone()));
         }
@@ -239,7 +239,7 @@ impl Run {
             let follows_cancel = state.replay.cancel.as_ref().is_some_and(|(order, _)| call.seen >= *order);
             state.replay.scope(&call.key.inside).has_failed_undo |= follows_cancel || about[UNDOES] == true;
         });
-        Err(self.thrown(failure, &record))
+        Err(failure)
     }
 
     /// Waits for the sleep that the node has begun. A run that may begin no step ends here.
@@ -280,7 +280,6 @@ impl Run {
     ) -> queue::Step {
         let goes_on = Some(tries) < options.retries && !failure.is_fatal;
         let pause = options.backoff.saturating_mul(2u32.saturating_pow(tries as u32).min(PAUSE_MAX));
-        let causes = self.causes(failure);
         let mut about = json!({"message": failure.reason, "fatal": failure.is_fatal});
         if is_keyed && !failure.is_fatal {
             about[IN_DOUBT] = true.into();
@@ -294,7 +293,7 @@ impl Run {
             in_doubt: about[IN_DOUBT] == true,
             result: Some(about),
             failed: true,
-            causes,
+            causes: failure.causes.clone(),
             retry_ms: goes_on.then_some(pause.as_millis() as u64),
             last: !goes_on && (options.retries.is_some() || failure.is_fatal),
             ..Default::default()

@@ -117,7 +117,7 @@ impl Run {
         if end.state != "done" {
             let reason = end.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
             let failure = Failure::fatal(format!("task {} is {}{reason}", end.child.unwrap_or(0), end.state));
-            return Err(self.thrown(failure, &end));
+            return Err(failure.recorded(&end));
         }
         let ends: Vec<_> =
             self.with(|state| children.iter().filter_map(|it| state.replay.end_of(*it).cloned()).collect());

@@ -248,7 +248,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
             _ => writeln!(std::io::stdout(), "{}", result.get().replace(['\r', '\n'], " "))?,
         },
         Err(_) if record.is_suspended.into_inner() => return Ok(Exit::Status(SUSPENDED)),
-        Err(Failed { reason, is_fatal: false }) => return Err(Failure::fault(reason)),
+        Err(Failed { reason, is_fatal: false, .. }) => return Err(Failure::fault(reason)),
         Err(Failed { reason, .. }) => {
             let Some(folder) = std::env::var_os("SYNOD_STEPS").map(PathBuf::from) else {
                 return Err(Failure::refused(reason));
