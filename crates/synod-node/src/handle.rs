@@ -105,8 +105,8 @@ impl Handle {
         self.shared.files.seal.open(&self.shared.name, sealed)
     }
 
-    /// The principal that is accountable for an agent: its own, or the topmost non-admin principal that enrolled it. `None` if the agent is unknown.
-    pub async fn answerable(&self, agent: &str) -> Option<Arc<str>> {
+    /// The principal that is accountable for an agent: its own, or the topmost non-admin principal that enrolled it. It is empty if the agent is unknown.
+    pub async fn answerable(&self, agent: &str) -> Result<Arc<str>, Fault> {
         #[derive(serde::Deserialize)]
         struct Shown {
             principal: String,
@@ -114,7 +114,11 @@ impl Handle {
         let rights = self.shared.rights();
         let admin = |rights: &Principal| rights.role == Role::Admin && rights.prefixes.is_empty();
         let show = agent::Query::Show(agent::Show { agent });
-        let mut top = self.look::<Shown>(&self.admin()?, |query| show.put(query)).await.ok()?.principal;
+        let mut top = match self.look::<Shown>(&self.admin().unwrap_or_default(), |it| show.put(it)).await {
+            Ok(shown) => shown.principal,
+            Err(AskError::Refused(_)) => String::new(),
+            Err(AskError::Fault(fault)) => return Err(fault),
+        };
         // All principals enrolled by a non-admin count as one; those enrolled by an admin are independent.
         let above = |name: &str| rights.by_name.get(name).and_then(|rights| rights.by.as_deref());
         for _ in 0..rights.by_name.len() {
@@ -123,7 +127,7 @@ impl Handle {
                 None => break,
             }
         }
-        Some(top.into())
+        Ok(top.into())
     }
 
     /// The state of webhook deliveries in this space, as it changes.

@@ -98,7 +98,7 @@ impl Delivery {
         let endpoint = endpoint.map_err(|refusal| AttemptResult::failed(refusal.text.to_string()))?;
         let whose = Key::Principal(match &outgoing.caller {
             Some(caller) => caller.as_str().into(),
-            None => self.handle.answerable(&outgoing.to).await.unwrap_or_default(),
+            None => self.principal(&outgoing.to).await?,
         });
         let pool = &self.common.pool;
         let slot = pool.slot(vec![whose.clone()]).await.map_err(AttemptResult::no_place)?;
@@ -118,6 +118,12 @@ impl Delivery {
             None => pool.slot(vec![whose, line]).await.map_err(AttemptResult::no_place)?,
         };
         Ok(Route { endpoint, addresses, _slot: slot })
+    }
+
+    /// The principal whose share counts. A message does not go out under another one because this node is busy.
+    async fn principal(&self, agent: &str) -> Result<Arc<str>, AttemptResult> {
+        let found = self.handle.answerable(agent).await;
+        found.map_err(|fault| AttemptResult::unsent(fault.to_string(), PAUSE.as_millis() as u64))
     }
 
     async fn push(&self, outgoing: &Outgoing, way: &Route<'_>) -> Result<AttemptResult, AttemptResult> {

@@ -56,13 +56,14 @@ fn one_principal_does_not_use_up_all_slots() {
         inside.say_with(&token, &agent, "agent/endpoint", &json!({"endpoint": endpoint.url()}));
         inside.mail(&agent, n as u64);
     }
-    let open = || hanging.iter().map(Endpoint::open_now).sum::<usize>();
-    until("its share", || (open() == 4).then_some(()));
+    // The node of another test may still send to a port that was its endpoint's.
+    let came = || hanging.iter().flat_map(Endpoint::came).filter(|it| it.body.contains("crow-")).count();
+    until("its share", || (came() >= 4).then_some(()));
     let prompt = Endpoint::open();
     inside.say("wren", "agent/endpoint", json!({"endpoint": prompt.url()}));
     inside.mails("wren", 0..20);
     prompt.until_taken(20);
-    assert_eq!(open(), 4, "half of the slots, and they still hang");
+    assert_eq!(came(), 4, "half of the slots");
     inside.stop();
 }
 

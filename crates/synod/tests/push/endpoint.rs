@@ -79,6 +79,8 @@ pub struct Endpoint {
     pub addr: SocketAddr,
     state: Arc<Mutex<State>>,
     listening: Option<Arc<AtomicBool>>,
+    /// Keeps the port while it is closed, or the endpoint of another test could get its requests.
+    kept: Option<tokio::net::TcpSocket>,
 }
 
 impl Endpoint {
@@ -86,7 +88,7 @@ impl Endpoint {
     pub fn open() -> Endpoint {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let addr = listener.local_addr().unwrap();
-        let mut endpoint = Endpoint { addr, state: Arc::default(), listening: None };
+        let mut endpoint = Endpoint { addr, state: Arc::default(), listening: None, kept: None };
         endpoint.listen(listener);
         endpoint
     }
@@ -117,10 +119,15 @@ impl Endpoint {
         // One more connection wakes its thread, which then releases the port.
         drop(TcpStream::connect(self.addr));
         until("a closed port", || TcpStream::connect(self.addr).is_err().then_some(()));
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.set_reuseaddr(true).unwrap();
+        until("the closed port", || socket.bind(self.addr).ok());
+        self.kept = Some(socket);
     }
 
     /// Listens on the same port again.
     pub fn reopen(&mut self) {
+        self.kept = None;
         let listener = until("the port again", || TcpListener::bind(self.addr).ok());
         self.listen(listener);
     }
