@@ -399,6 +399,10 @@ fn a_full_space_refuses_new_work_and_lets_a_running_task_end() {
     let child =
         json!({"queue": "q", "parent": task, "fence": fence, "step": "child", "body": "x".repeat(1_000)});
     world.run_as("wren", "queue.push", child);
+    let wait =
+        json!({"task": task, "fence": fence, "waits": [{"signal": "go"}], "ordered": true, "stay": true});
+    world.run_as("wren", "queue.suspend", wait);
+    world.run_as("heron", "queue.signal", json!({"task": task, "name": "go", "body": "x".repeat(1_000)}));
     world.run_as("wren", "queue.finish", json!({"task": task, "fence": fence, "result": "c"}));
 }
 

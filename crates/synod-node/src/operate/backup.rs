@@ -90,6 +90,7 @@ pub fn list(node: &Node, only: Option<&str>, is_backup: bool, since: Option<&str
         let unreadable = |error| unreadable("the data directory", &error);
         list.deleted =
             if list.is_partial { BTreeSet::new() } else { deleted(node.data()).map_err(unreadable)? };
+        list.restored_at = notes::restored_at(node.data());
         list.files.extend(files::of_node(node.data()).map_err(unreadable)?);
     }
     Ok(list)

@@ -68,6 +68,7 @@ impl Stopped {
             logs.push(log);
         }
         list.deleted = crate::operate::backup::deleted(data).map_err(StartError::io("read", data))?;
+        list.restored_at = crate::store::copy::notes::restored_at(data);
         list.files.extend(files::of_node(data).map_err(StartError::io("list", data))?);
         Ok(Some(Stopped { data: data.to_owned(), list, _logs: logs, _lock: lock }))
     }

@@ -113,6 +113,9 @@ pub struct List {
     /// The IDs of deleted spaces, or the [marks](mark_of) of their names.
     #[serde(default)]
     pub deleted: BTreeSet<String>,
+    /// When the data directory was made from a backup, or 0. It tells a node from its restored copies.
+    #[serde(default)]
+    pub restored_at: u64,
     /// With this, a later list can be limited to what has changed. Empty if the node offers none.
     #[serde(default)]
     pub cursor: String,

@@ -108,7 +108,8 @@ class History:
             backup = subprocess.Popen(
                 [SYNOD, "backup", self.place.url, "--data", self.node.data, "--follow"], stdout=subprocess.PIPE
             )
-            assert backup.stdout and backup.stdout.readline()
+            assert backup.stdout
+            assert backup.stdout.readline()
             self.write()
             backup.terminate()
             backup.communicate()
@@ -126,7 +127,7 @@ class History:
             backup = self.backup(data=twin)
             said = backup.communicate()[1]
             other.kill()
-            assert backup.returncode == 1 and "--replace" in said, said
+            assert (backup.returncode, "--replace" in said) == (1, True), said
             self.check()
 
     def back_up(self) -> bool:
@@ -136,7 +137,8 @@ class History:
             backup = self.backup("--replace")
             said = backup.communicate()[1]
         if backup.returncode:
-            assert self.flipped and "damaged" in said, said
+            assert self.flipped, said
+            assert "damaged" in said
             return False
         self.is_manifest_damaged = False
         self.check()

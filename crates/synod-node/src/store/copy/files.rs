@@ -19,9 +19,10 @@ const FOLDERS: [(&str, &str); 4] =
     [("checkpoints", ".checkpoint"), ("retained", ".retained"), ("trail", ".trail"), ("log", ".segment")];
 
 /// Files that matter only to the running process, or to this machine as a member of a cluster.
-const OF_THE_MACHINE: [&str; 14] = [
+const OF_THE_MACHINE: [&str; 15] = [
     crate::store::uptime::FILE,
     super::notes::BACKED_UP,
+    super::notes::RESTORED_AT,
     "ballast",
     "lock",
     "start.lock",

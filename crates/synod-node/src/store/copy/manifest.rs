@@ -95,6 +95,9 @@ pub struct Manifest {
     /// The spaces that could not be copied. Their earlier copies stay.
     #[serde(default)]
     pub left: Vec<Left>,
+    /// That of the [list](List::restored_at).
+    #[serde(default)]
+    restored_at: u64,
     /// Whether it has a checksum, and its files were checked when they were copied.
     #[serde(skip)]
     pub is_checked: bool,
@@ -161,6 +164,7 @@ impl Manifest {
             spaces: list.spaces.clone(),
             files,
             left: Vec::new(),
+            restored_at: list.restored_at,
             is_checked: true,
         }
     }
@@ -201,6 +205,14 @@ impl Manifest {
 
     /// Why this list does not continue the existing copy, if so: replacing the copy would lose data.
     pub fn objection(&self, list: &List) -> Option<String> {
+        let is_dropped =
+            |kept: &&SpaceAt| list.has_deleted(kept) && list.spaces.iter().all(|now| now.id != kept.id);
+        let dropped = self.spaces.iter().filter(|_| self.restored_at != list.restored_at).find(is_dropped);
+        if let Some(SpaceAt { space, .. }) = dropped {
+            return Some(format!(
+                "the backup is of the original or of another restored copy of this node, and may have writes of space `{space}` that this one had not when it deleted that space"
+            ));
+        }
         let mut both = self.pairs(list).filter_map(|(kept, now)| Some((kept, now?))).peekable();
         if both.peek().is_none() {
             let Left { space, .. } = self.missing(list).pop()?;
@@ -210,10 +222,10 @@ impl Manifest {
             let SpaceAt { space, index, .. } = kept;
             if now.id != kept.id {
                 Some(format!("space `{space}` of the backup and of the node have different IDs"))
-            } else if now.index < *index {
+            } else if now.index < *index && self.restored_at <= list.restored_at {
                 Some(format!("space `{space}` is at index {index} in the backup, but only at {} on the node", now.index))
             } else {
-                self.fork(kept, now).map(|at| {
+                self.fork(kept, now).or((now.index < *index).then_some(now.index)).map(|at| {
                     format!("space `{space}` was restored at index {at}, and the backup and the node differ since then")
                 })
             }
@@ -276,6 +288,16 @@ mod tests {
             assert!(read.map_or(true, |it| it == own), "bit {bit}");
         }
         assert_eq!(Manifest::parse(&text, "here").unwrap(), own);
+    }
+
+    #[test]
+    fn a_restored_copy_drops_no_space_from_the_backup_of_its_original() {
+        let deleted = ["a1".to_owned()].into();
+        let list =
+            List { spaces: vec![at("b", 9, &[(100, 5)])], deleted, restored_at: 100_000, ..List::default() };
+        let original = manifest(vec![at("a", 7, &[]), at("b", 5, &[])]);
+        assert!(original.objection(&list).is_some_and(|why| why.contains("`a`")));
+        assert_eq!(Manifest { restored_at: list.restored_at, ..original }.objection(&list), None);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! ```text
 //!   DATA/deleted-spaces   a line for each: its ID; or the hash of its name, if it could not be opened
 //!   DATA/backed-up        when the last complete backup was taken, in milliseconds since 1970
+//!   DATA/restored-at      when this directory was made from a backup, likewise
 //! ```
 
 use crate::support::files::{found, write_durably};
@@ -14,6 +15,7 @@ use std::{fs, io};
 
 const DELETED: &str = "deleted-spaces";
 pub(super) const BACKED_UP: &str = "backed-up";
+pub(super) const RESTORED_AT: &str = "restored-at";
 
 /// Stands for a deleted space whose ID is unknown. The name itself may be that of a customer.
 pub fn mark_of(name: &str) -> String {
@@ -34,6 +36,11 @@ pub(crate) fn set_deleted(data: &Path, space: &str, is_deleted: bool) -> io::Res
         return Ok(());
     }
     write_durably(&data.join(DELETED), &[Vec::from_iter(all).join("\n").as_bytes()], 0o600)
+}
+
+/// When a data directory was made from a backup; 0 if it was not.
+pub(crate) fn restored_at(data: &Path) -> u64 {
+    fs::read_to_string(data.join(RESTORED_AT)).ok().and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
 /// When the last complete backup of a data directory was taken.

@@ -206,6 +206,7 @@ fn pad(mut file: &File, kept: &Kept) -> io::Result<()> {
 
 /// Records the restore in each space.
 fn note(from: &str, manifest: &Manifest, data: &Path) -> io::Result<()> {
+    write_durably(&data.join(super::notes::RESTORED_AT), &[now().to_string().as_bytes()], 0o600)?;
     for space in &manifest.spaces {
         let folder = data.join("spaces").join(&space.space);
         add(

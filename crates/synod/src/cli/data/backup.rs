@@ -283,7 +283,8 @@ pub(super) fn of_left(manifest: &Manifest) -> impl Iterator<Item = String> {
     manifest.left.iter().map(|Left { space, why }| {
         let taken = manifest.spaces.iter().find(|at| at.space == *space).and_then(|at| at.taken);
         let has = taken.map_or("no copy".to_owned(), |at| format!("only a copy from {}", time::rfc3339(at)));
-        format!("the backup has {has} of space `{space}`: {}", show::harmless(why))
+        let erased = if taken.is_some() { ", with what was redacted since" } else { "" };
+        format!("the backup has {has} of space `{space}`{erased}: {}", show::harmless(why))
     })
 }
 

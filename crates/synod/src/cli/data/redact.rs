@@ -220,6 +220,11 @@ async fn search(
             _ => {}
         }
     }
+    if let Some(damage) = super::log::reader::LogReader::open(dir)?.fault() {
+        let text =
+            format!("nothing was erased, because no checkpoint follows this damage yet: {}", damage.text);
+        return Err(Failure { text, ..damage });
+    }
     Err(Failure::refused(format!(
         "nothing was erased: {} is not the log of the node's space `{}`; run this on the node's machine, with its --data and --space",
         dir.display(),

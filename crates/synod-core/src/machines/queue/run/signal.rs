@@ -34,7 +34,11 @@ impl Queues {
                 "task {task} is {state}, and receives no signal; see `synod why {task}`"
             )));
         }
-        if cx.settings.rules().spares_running_tasks() {
+        let awaited = self.tables.awaits.get(task).into_iter().flat_map(|awaits| &awaits.steps).copied();
+        let receives = |row: &StepRow| row.kind == StepKind::Signal && *row.name == *name;
+        let receipt =
+            awaited.filter(|number| self.tables.steps.get(&(task, *number)).is_some_and(receives)).min();
+        if cx.settings.rules().spares_running_tasks() && receipt.is_none() {
             self.check_quota(cx, super::store::memory(name.len()))?;
         }
         let number = self.admit(cx, task, name.len(), body.as_ref())?;
@@ -43,10 +47,6 @@ impl Queues {
             .signals
             .put((task, hash(name), number), SignalRow { name: name.into(), at: cx.now(), body });
         out.event(&TaskSignalled { task, name });
-        let awaited = self.tables.awaits.get(task).into_iter().flat_map(|awaits| &awaits.steps).copied();
-        let receives = |row: &StepRow| row.kind == StepKind::Signal && *row.name == *name;
-        let receipt =
-            awaited.filter(|number| self.tables.steps.get(&(task, *number)).is_some_and(receives)).min();
         if let Some(number) = receipt {
             self.try_to_end(task, number, cx.now());
             self.wake_up(task, cx.now(), out);
