@@ -171,3 +171,22 @@ def test_a_block_that_has_lost_a_race_replays_beside_a_step_that_was_to_be_tried
     with working(client, handler):
         client.queue.answer(task, "yes")
         assert ended(client, task).result == "yes"
+
+
+def test_a_key_is_released_although_the_program_has_cancelled_its_release(client: Client) -> None:
+    async def handler(task: Any) -> Any:
+        ends = asyncio.Event()
+
+        async def block() -> None:
+            async with task.hold("key"):
+                await asyncio.sleep(0.001)
+                ends.set()
+
+        await task.first(block(), ends.wait())
+        await task.step("next", int)
+        return await task.ask("Go on?")
+
+    with working(client, handler):
+        task = next(stops(client, client.queue.push("work").task)).task
+        client.queue.answer(task, "yes")
+        assert ended(client, task).result == "yes"

@@ -203,12 +203,13 @@ export class Keys {
   }
 
   /** Whether a released block is repeated for its effect, and has no results that may be outdated. */
-  needsRenewal(scope: Scope, hold: Shown): boolean {
+  needsRenewal(scope: Scope, hold: Shown, since: number): boolean {
     const { byId, released, highest } = this.run.replay.records;
     const end = released.get(hold.holdFence!);
     if (!end) return false;
     if (byId.has(idOf(renewal(scope, hold)))) return true;
-    const own = [...this.outcomes(scope, hold.order!, end)];
+    // Calls from before its first hold are of other branches.
+    const own = [...this.outcomes(scope, hold.order!, end)].filter(({ place = since }) => place >= since);
     if (own.some(({ state, digest }) => state !== "failed" && digest !== MARK)) return false;
     if (own.some(({ reopened }) => reopened)) return true;
     // Otherwise it may only be on the way to later records.

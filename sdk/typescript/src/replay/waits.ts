@@ -169,7 +169,8 @@ export async function hold<T>(
     return wait(run, call, { hold: name, forMs: span("hold", timeoutMs) });
   };
   let record = await acquire(run.call("hold", "hold", name));
-  while (record.holdFence ? keys.needsRenewal(scope, record) : keys.waitsAgain(scope, record))
+  const since = record.order!;
+  while (record.holdFence ? keys.needsRenewal(scope, record, since) : keys.waitsAgain(scope, record))
     record = await acquire(replay.call(scope, "hold", name, 1, renewal(scope, record).inside));
   const fence = record.holdFence;
   if (fence === undefined) {

@@ -58,10 +58,11 @@ class Hold:
             run.check()
 
     async def _acquire(self, scope: Scope, name: str) -> Fields:
-        run, call = self._run, self._run.call("hold", name)
+        run, call, since = self._run, self._run.call("hold", name), 0
         while True:
             call.is_shielded |= self._is_shielded
             hold: Fields = await calls.wait(run, call, {"hold": name, **self._span})
+            since = since or hold["order"]
             with run.changed:
                 if hold["state"] == "timed_out":
                     if not run.keys.waits_again(scope, hold):
@@ -70,7 +71,7 @@ class Hold:
                         raise error
                 elif (
                     self._is_finished and keys.renewal(scope, hold) not in run.records.by_key
-                ) or not run.keys.needs_renewal(scope, hold, may_resume=self._may_resume):
+                ) or not run.keys.needs_renewal(scope, hold, since, may_resume=self._may_resume):
                     return hold
                 call = run.replay.call_as(scope, keys.renewal(scope, hold))
 

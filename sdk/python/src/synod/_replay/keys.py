@@ -144,14 +144,17 @@ class Keys:
         later = self._outcomes(scope, hold["order"], records.highest + 1)
         return renewal(scope, hold) in records.by_key or (has_escaped and not any(later))
 
-    def needs_renewal(self, scope: Scope, hold: Fields, *, may_resume: bool) -> bool:
-        """Whether a released block is repeated for its effect, and has no results that may be outdated."""
+    def needs_renewal(self, scope: Scope, hold: Fields, since: int, *, may_resume: bool) -> bool:
+        """Whether a released block is repeated for its effect, and has no results that may be outdated.
+
+        `since` is the number of its first hold. Calls that were made before that are of other branches.
+        """
         records, fence = self._records, hold["hold_fence"]
         if not (end := records.released.get(fence)):
             return False
         if renewal(scope, hold) in records.by_key:
             return True
-        own = list(self._outcomes(scope, hold["order"], end))
+        own = [one for one in self._outcomes(scope, hold["order"], end) if one.get("place", since) >= since]
         if not may_resume and any(record["state"] != "failed" and not _is_answer(record) for record in own):
             return False
         if any(record.get("reopened") for record in own):

@@ -149,7 +149,9 @@ class Replay:
 
     def _review(self, call: Call) -> bool:
         """Make a call ready if it has an outcome."""
-        withdrawal = self.records.withdrawal(call.key) if self._is_ordered else None
+        # The SDK releases a key in a scope of its own, also if the program has cancelled that step.
+        is_of_program = call.scope.call or call.scope is self.root
+        withdrawal = self.records.withdrawal(call.key) if self._is_ordered and is_of_program else None
         if not (outcome := (withdrawal["order"], withdrawal) if withdrawal else self.records.outcome(call)):
             return False
         self.fresh.pop(call, None)
