@@ -10,8 +10,8 @@ use crate::Result;
 use crate::report::{Bench, quantile};
 use crate::served::{Served, until};
 
-/// How long a backup is watched while it follows.
-const WATCHED: Duration = Duration::from_secs(10);
+/// How long a backup is watched while it follows. It lists all files once in that time.
+const WATCHED: Duration = Duration::from_secs(60);
 
 pub fn measure(bench: &mut Bench) -> Result {
     bench.section("spaces: each has one key and is idle");
@@ -62,9 +62,9 @@ fn idle(bench: &mut Bench, count: u64) -> Result {
         "ms",
     );
     let backup = node.spawn(&["backup", &copy.to_string_lossy(), "--follow"])?;
-    until("the first backup", || Ok(copy.join("backup.json").metadata()?))?;
+    until("the first backup", || Ok(data.join("backed-up").metadata()?))?;
     let worked = || Some(worked(node.id())? + worked(backup.id())?);
-    let (before, time) = (worked(), WATCHED / (100 / bench.scale(100)) as u32);
+    let (before, time) = (worked(), WATCHED / (100 / bench.scale(100)).pow(2) as u32);
     std::thread::sleep(time);
     if let Some((before, after)) = before.zip(worked()) {
         let share = (after - before) / time.as_secs_f64() * 100.0;

@@ -399,10 +399,11 @@ fn a_full_space_refuses_new_work_and_lets_a_running_task_end() {
     let child =
         json!({"queue": "q", "parent": task, "fence": fence, "step": "child", "body": "x".repeat(1_000)});
     world.run_as("wren", "queue.push", child);
-    let wait =
-        json!({"task": task, "fence": fence, "waits": [{"signal": "go"}], "ordered": true, "stay": true});
+    let wait = json!({"task": task, "fence": fence, "waits": [{"signal": "go"}], "ordered": true});
     world.run_as("wren", "queue.suspend", wait);
     world.run_as("heron", "queue.signal", json!({"task": task, "name": "go", "body": "x".repeat(1_000)}));
+    let both = world.run_as("wren", "queue.claim", json!({"queue": "q", "max": 2}));
+    let fence = &array(&both["tasks"]).iter().find(|it| it["task"] == *task).unwrap()["fence"];
     world.run_as("wren", "queue.finish", json!({"task": task, "fence": fence, "result": "c"}));
 }
 

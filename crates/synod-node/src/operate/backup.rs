@@ -22,7 +22,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use synod_core::codec::{put_bytes, put_varint};
-use synod_core::rights::Role;
+use synod_core::rights::{Principal, Role};
 use synod_log::{Position, Read};
 
 /// Bytes of entries in one answer.
@@ -192,8 +192,6 @@ pub fn allows(node: &Node, token: &[u8; 32]) -> bool {
     if node.is_placed() {
         return *token == node.owner();
     }
-    node.handles().iter().all(|handle| {
-        let rights = handle.shared.rights();
-        rights.of_token(token, now()).is_some_and(|who| who.role == Role::Admin && who.prefixes.is_empty())
-    })
+    let (now, is_admin) = (now(), |who: &Principal| who.role == Role::Admin && who.prefixes.is_empty());
+    node.spaces_that(|handle| !handle.shared.rights().of_token(token, now).is_some_and(is_admin)).is_empty()
 }

@@ -10,13 +10,14 @@
 use crate::common::fault::Trouble;
 use crate::space::queues::channel::LoopChannel;
 use crate::space::shared::Shared;
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use synod_log::{Part, Position, Read, Rewriter};
 use synod_raft::Journal;
 
-/// Write rate in bytes per second. It is well below the throughput of small disks, so that the loop's flushes stay fast.
+/// Well below the throughput of small disks, so that the loop's flushes stay fast.
 const BYTES_PER_SECOND: u64 = 64 << 20;
 /// Bytes of the log read at once.
 const CHUNK: usize = 1 << 20;
@@ -30,9 +31,12 @@ pub(crate) struct Rewriting {
     pub journal: Option<Journal>,
 }
 
-/// Sleeps as long as writing so many bytes may take.
+/// Pauses after a write: as long as a small disk may need for it, but at most half as long as the work since the last pause.
 pub(crate) fn pace(bytes: usize) {
-    std::thread::sleep(Duration::from_micros(bytes as u64 * 1_000_000 / BYTES_PER_SECOND));
+    thread_local!(static RESUMED: Cell<Option<Instant>> = const { Cell::new(None) });
+    let longest = Duration::from_micros(bytes as u64 * 1_000_000 / BYTES_PER_SECOND);
+    std::thread::sleep(RESUMED.get().map_or(longest, |at| longest.min(at.elapsed() / 2)));
+    RESUMED.set(Some(Instant::now()));
 }
 
 impl Rewriting {
