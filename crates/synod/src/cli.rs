@@ -309,6 +309,7 @@ fn apart(words: &[OsString]) -> Option<ExitCode> {
         return Some(exit);
     }
     match (words.first()?.to_str()?, words.get(1).and_then(|word| word.to_str())) {
+        (common::watchdog::WORD, None) => Some(common::watchdog::run()),
         ("bench", _) => Some(synod_bench::run(&words[1..])),
         ("help", Some("bench")) => Some(synod_bench::run(&["--help".into()])),
         _ => None,

@@ -15,3 +15,4 @@ pub(crate) mod secret;
 pub(crate) mod session;
 pub(crate) mod start;
 pub(crate) mod terms;
+pub(crate) mod watchdog;

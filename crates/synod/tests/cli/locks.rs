@@ -102,6 +102,22 @@ fn a_lost_lock_ends_the_whole_process_group() {
 }
 
 #[test]
+fn a_program_and_its_descendants_end_when_their_holder_is_killed() {
+    let program = "trap '' TERM; timeout 600 sh -c 'echo $$ > inner; exec sleep 600' & echo $$ > outer; wait; sleep 600";
+    for holder in [["run", "--lock", "a"], ["work", "q", "--drain"]] {
+        let house = House::open();
+        house.json(&["queue", "push", "q"]);
+        let mut holder = house.spawn(&[&holder[..], &["--", "sh", "-c", program]].concat());
+        let pid = |name| std::fs::read_to_string(house.path().join(name)).ok()?.trim().parse().ok();
+        until("the program runs", || pid("inner").is_some() && pid("outer").is_some());
+        holder.0.kill().unwrap();
+        until("both have ended", || {
+            ["inner", "outer"].iter().all(|name| !synod_host::lives(pid(name).unwrap()))
+        });
+    }
+}
+
+#[test]
 fn a_terminal_that_goes_away_ends_the_program_unless_that_is_to_be_ignored() {
     let house = House::open();
     let send = |run: &std::process::Child, signal| {

@@ -1,7 +1,7 @@
 //! Child processes, signals, and the name of this machine.
 
 use super::exit::Failure;
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use rustix::process::{Pid, Signal, getpgid, getsid, kill_process, kill_process_group};
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::time::Duration;
@@ -37,21 +37,53 @@ impl Reach {
         };
     }
 
-    /// Sends SIGTERM, and SIGKILL after the grace period. The program may be a shell that ends at once, so its whole group gets that time.
+    fn id(self) -> u32 {
+        let (Reach::Group(pid) | Reach::Program(pid)) = self;
+        pid.as_raw_nonzero().get() as u32
+    }
+
+    /// The descendants that it leaves out. A daemon, which has begun a session of its own, is none.
+    pub fn beyond(self) -> Vec<Reach> {
+        let all = synod_host::descendants(self.id()).into_iter().filter_map(|id| Pid::from_raw(id as i32));
+        let is_inside = |pid: Pid| matches!(self, Reach::Group(own) if getpgid(Some(pid)) == Ok(own));
+        all.filter(|pid| getsid(Some(*pid)) == getsid(None) && !is_inside(*pid)).map(Reach::Program).collect()
+    }
+
+    /// Whether one of its processes has not ended.
+    pub fn lives(self) -> bool {
+        synod_host::lives(self.id()) || matches!(self, Reach::Group(_)) && synod_host::has_members(self.id())
+    }
+
+    /// Sends SIGKILL, also to its descendants.
+    pub fn kill(self) {
+        [vec![self], self.beyond()].concat().into_iter().for_each(|one| one.send(Signal::KILL));
+    }
+
+    /// Sends SIGTERM, and SIGKILL after the grace period. The program may be a shell that ends at once, so its descendants get that time too.
     pub async fn end(self, child: &mut Child, grace: Duration) {
+        let (others, is_group) = (self.beyond(), matches!(self, Reach::Group(_)));
+        let tell_others = || others.iter().for_each(|one| one.send(Signal::TERM));
         self.send(Signal::TERM);
+        if !is_group {
+            tell_others();
+        }
         let ended = async {
             let _ = child.wait().await;
             // The leader may be a watchdog.
-            let has_members = |leader: Pid| synod_host::has_members(leader.as_raw_nonzero().get() as u32);
-            while matches!(self, Reach::Group(leader) if has_members(leader)) {
+            while is_group && synod_host::has_members(self.id()) {
+                tokio::time::sleep(LOOK).await;
+            }
+            // Only now, or a step would record their end as its failure.
+            if is_group {
+                tell_others();
+            }
+            while others.iter().any(|one| one.lives()) {
                 tokio::time::sleep(LOOK).await;
             }
         };
-        if tokio::time::timeout(grace, ended).await.is_err() || matches!(self, Reach::Group(_)) {
-            self.send(Signal::KILL);
-            let _ = child.wait().await;
-        }
+        let _ = tokio::time::timeout(grace, ended).await;
+        [self].iter().chain(&others).filter(|one| one.lives()).for_each(|one| one.kill());
+        let _ = child.wait().await;
     }
 }
 

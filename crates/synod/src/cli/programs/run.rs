@@ -3,16 +3,16 @@
 //! ```text
 //!   join ─▶ campaign ─▶ acquire ──granted─▶ CMD (SYNOD_IF_TERM, SYNOD_IF_LOCK …) ──exits─▶ release, resign ─▶ leave, exit with its status
 //!              │           │                 │ the session is kept alive while it runs
-//!              │           │                 └ lock or term lost: its process group is ended (SIGTERM, then SIGKILL)
+//!              │           │                 └ lock or term lost: it is ended with its descendants (SIGTERM, then SIGKILL)
 //!              └───────────┴ waiting: prints the holder, and prints it again when it changes
 //! ```
 //!
 //! Both are bound to the session of this process, and end with it.
-//! After SIGKILL, this process cannot end the program. The program continues without the lock; `--if-lock` and `--if-term` refuse its late writes.
+//! If this process is killed, its watchdog ends the program.
 //! The election comes first, so that waiting candidates do not block files.
 //! Names are relative to the repository's root, from any directory and worktree; names that begin with `./`, `../` or `/` are relative to the working directory.
 //!
-//! At a terminal the program shares this process group, so that it can read keys and Ctrl-C reaches both; then a lost lock ends only the program itself.
+//! At a terminal the program shares this process group, so that it can read keys and Ctrl-C reaches both.
 //! There is no shell (write `-- sh -c '…'`) and no limit on the program's run time.
 
 mod hold;
@@ -22,6 +22,7 @@ use crate::cli::common::args::{Typed, flag, option, program};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
 use crate::cli::common::process::{Reach, Signals};
+use crate::cli::common::watchdog::{self, Watched};
 use crate::cli::show;
 use clap::{ArgAction, ArgMatches, Command};
 use rustix::process::Signal;
@@ -54,7 +55,7 @@ pub fn command() -> Command {
         .arg(option("name", "AGENT", "Agent that holds the lock; default: --as, else run-HOST"))
         .arg(option("note", "TEXT", "Purpose, shown to agents that wait for the lock; default: the command"))
         .arg(program("The program and its arguments").required(true))
-        .after_help("CMD gets these environment variables: SYNOD_LOCK (the lock's number), SYNOD_FENCE and SYNOD_IF_LOCK (NAME@FENCE, for --if-lock); SYNOD_TERM and SYNOD_IF_TERM (NAME@TERM, for --if-term); SYNOD_AGENT and SYNOD_SPACE.\nExit status: the status of CMD; 128 plus the signal that ended CMD; 123: the lock or the term was lost; 124: not granted in time; 126 or 127: CMD cannot be run.\nIf `run` is killed with SIGKILL, CMD continues, but the lock and the term end with the session. To have late writes refused, use --if-lock \"$SYNOD_IF_LOCK\" and --if-term \"$SYNOD_IF_TERM\" in CMD.\n\nExamples: synod run --lock 'src/auth/**' --wait 5m -- cargo fix\n          synod run --leader nightly-job -- ./nightly.sh")
+        .after_help("CMD gets these environment variables: SYNOD_LOCK (the lock's number), SYNOD_FENCE and SYNOD_IF_LOCK (NAME@FENCE, for --if-lock); SYNOD_TERM and SYNOD_IF_TERM (NAME@TERM, for --if-term); SYNOD_AGENT and SYNOD_SPACE.\nExit status: the status of CMD; 128 plus the signal that ended CMD; 123: the lock or the term was lost; 124: not granted in time; 126 or 127: CMD cannot be run.\nCMD and its descendants end with the lock or the term, also if `run` is killed. To have the late writes of a stalled machine refused, use --if-lock \"$SYNOD_IF_LOCK\" and --if-term \"$SYNOD_IF_TERM\" in CMD.\n\nExamples: synod run --lock 'src/auth/**' --wait 5m -- cargo fix\n          synod run --leader nightly-job -- ./nightly.sh")
 }
 
 /// The parsed arguments.
@@ -111,8 +112,8 @@ async fn under(
         }
     }
     let group = !std::io::stdin().is_terminal();
-    let mut child = match start(place, plan, agent, &held, group) {
-        Ok(child) => child,
+    let (mut child, watched) = match start(place, plan, agent, &held, group) {
+        Ok(started) => started,
         Err(error) => {
             release(held).await;
             let missing = error.kind() == std::io::ErrorKind::NotFound;
@@ -123,18 +124,19 @@ async fn under(
             ));
         }
     };
-    let reach = Reach::of(&child, group);
+    let reach = watched.0;
     loop {
         tokio::select! {
             status = child.wait() => {
+                if reach.lives() {
+                    reach.end(&mut child, GRACE).await;
+                }
                 release(held).await;
                 let status = status.map_err(|error| Failure::fault(error.to_string()))?;
                 return Ok(Exit::Status(passed(status)));
             }
             (what, why) = lost(&held) => {
-                if let Some(reach) = reach {
-                    reach.end(&mut child, GRACE).await;
-                }
+                reach.end(&mut child, GRACE).await;
                 let why = show::harmless(&why);
                 let text = format!("the {what} was lost and the program was ended: {why}");
                 release(held).await;
@@ -142,9 +144,8 @@ async fn under(
             }
             signal = signals.next() => match reach {
                 // A key typed at a terminal has reached the program already.
-                Some(Reach::Program(_)) if [Signal::INT, Signal::QUIT].contains(&signal) => {}
-                Some(reach) => reach.send(signal),
-                None => {}
+                Reach::Program(_) if [Signal::INT, Signal::QUIT].contains(&signal) => {}
+                _ => reach.send(signal),
             },
         }
     }
@@ -184,9 +185,9 @@ fn start(
     agent: &Agent,
     held: &[Tenure],
     group: bool,
-) -> std::io::Result<tokio::process::Child> {
+) -> std::io::Result<(tokio::process::Child, Watched)> {
     let mut command = tokio::process::Command::new(&plan.cmd[0]);
-    command.args(&plan.cmd[1..]).envs(place.env(agent.handle())).kill_on_drop(true);
+    command.args(&plan.cmd[1..]).envs(place.env(agent.handle()));
     for Tenure { want, name, number, fence, .. } in held {
         let (number, fence, guard) = (number.to_string(), fence.to_string(), format!("{name}@{fence}"));
         match want.called {
@@ -196,10 +197,7 @@ fn start(
             _ => command.envs([("SYNOD_TERM", number), ("SYNOD_IF_TERM", guard)]),
         };
     }
-    if group {
-        command.process_group(0);
-    }
-    command.spawn()
+    watchdog::spawn(&mut command, group)
 }
 
 /// The exit status to pass on: the program's own, or 128 plus the signal.

@@ -1,10 +1,11 @@
 //! One run of a program: its input, output and end.
 //!
-//! It gets its own process group, so that its children end with it when the lease is lost.
+//! It gets its own process group, so that its children end with its lease, also if this process is killed.
 //! Its output is kept in memory; output above the limit fails the run, whatever the exit status.
 //! Reading never stops, so that the program never blocks on a full pipe.
 
 use crate::cli::common::process::{Reach, signal_all};
+use crate::cli::common::watchdog::{self, Watched};
 use crate::cli::programs::step::{Branches, LATE};
 use rustix::process::{Pid, Signal, getpgid, test_kill_process_group};
 use std::hash::{BuildHasher, RandomState};
@@ -52,7 +53,7 @@ type Kept = Arc<Mutex<Read>>;
 /// A running program.
 pub struct Child {
     child: process::Child,
-    reach: Option<Reach>,
+    watched: Watched,
     out: (Kept, JoinHandle<()>),
     err: (Kept, JoinHandle<()>),
     text_file: PathBuf,
@@ -68,24 +69,22 @@ impl Child {
     /// Starts a program with these arguments, environment variables and input.
     pub fn spawn(cmd: &[String], env: &[(&'static str, String)], input: Vec<u8>) -> std::io::Result<Child> {
         let text_file = std::env::temp_dir().join(format!("synod-text-{:x}", RandomState::new().hash_one(0)));
-        let mut child = process::Command::new(&cmd[0])
+        let mut command = process::Command::new(&cmd[0]);
+        command
             .args(&cmd[1..])
             .envs(env.iter().map(|(name, value)| (name, value)))
             .env(TEXT_FILE, &text_file)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .process_group(0)
-            .kill_on_drop(true)
-            .spawn()?;
-        let reach = Reach::of(&child, true);
+            .stderr(Stdio::piped());
+        let (mut child, watched) = watchdog::spawn(&mut command, true)?;
         if let Some(mut stdin) = child.stdin.take() {
             // A program need not read its input.
             spawn(async move { drop(stdin.write_all(&input).await) });
         }
         let out = read(child.stdout.take(), OUTPUT_MAX, false);
         let err = read(child.stderr.take(), REASON_MAX, true);
-        Ok(Child { child, reach, out, err, text_file })
+        Ok(Child { child, watched, out, err, text_file })
     }
 
     /// What it has printed, as a JSON string if all of that is known to be a text.
@@ -124,7 +123,7 @@ impl Child {
     /// The same, and for its steps in the background. After a failure, no further one begins.
     pub async fn ended_with_steps(&mut self, steps: &Branches) -> Ended {
         let ended = self.ended().await;
-        if let (Ended::Well(_), Some(Reach::Group(group))) = (&ended, self.reach)
+        if let (Ended::Well(_), Reach::Group(group)) = (&ended, self.watched.0)
             && test_kill_process_group(group).is_ok()
         {
             let leader = group.as_raw_nonzero().get() as u32;
@@ -164,9 +163,7 @@ impl Child {
 
     /// Sends SIGTERM to the process group, and SIGKILL after the grace period.
     pub async fn kill(&mut self, grace: Duration) {
-        if let Some(reach) = self.reach {
-            reach.end(&mut self.child, grace).await;
-        }
+        self.watched.0.end(&mut self.child, grace).await;
     }
 }
 
