@@ -280,12 +280,11 @@ def test_missing_data_is_not_taken_for_a_value(client: Client, caplog: Any) -> N
     client.journal.snapshot("j", 2, 3)
     client.journal.truncate("j", 3)
     with pytest.raises(synod.GoneError, match="truncated"):
-        total(0)
+        total(1)
     assert (total(3), caplog.text) == (5, "")
     client.space.redact(last.index, reason="test")
-    total(1)
-    assert "truncated" in caplog.text
-    assert "redacted" in caplog.text
+    with pytest.raises(synod.GoneError, match="redacted"):
+        total(3)
 
 
 def test_copies_that_replace_the_same_part_get_a_warning(client: Client, caplog: Any) -> None:

@@ -158,7 +158,7 @@ test("missing data is not taken for a value", async () => {
   await synod.journal.snapshot("j", 2, 3);
   await synod.journal.truncate("j", 3);
   const total = async (initial = 0) => (await synod.journal.fold("j", (sum) => sum + 1, initial)).state;
-  await assert.rejects(total(), GoneError);
+  await assert.rejects(total(1), GoneError);
   assert.deepEqual([await total(3), warnings], [5, []]);
 });
 

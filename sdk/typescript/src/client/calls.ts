@@ -95,7 +95,7 @@ async function award(synod: Synod, auction: number, waitMs: number): Promise<Pay
   return done.result;
 }
 
-/** @internal Reports a fold of a truncated journal, unless it begins with the snapshot. */
+/** @internal Refuses a fold of a truncated journal, unless it begins with the snapshot. */
 export async function checkStart(synod: Synod, journal: string, initial: unknown): Promise<void> {
   const loaded = await synod.journal.load(journal, { limit: 1 }).catch((error: unknown) => {
     if (!(error instanceof GoneError)) throw error;
@@ -103,11 +103,8 @@ export async function checkStart(synod: Synod, journal: string, initial: unknown
   const snapshot = loaded?.snapshot;
   const isPlain = typeof initial !== "object" || !initial || Array.isArray(initial) || initial.constructor === Object;
   if (isPlain && snapshot && stringify(snapshot.state) === stringify(initial)) return;
-  const isEmpty = !initial || (isPlain && typeof initial === "object" && !Object.keys(initial).length);
-  const text = `journal \`${journal}\` was truncated, so \`fold\` lacks its first events; use a snapshot and \`journal.load\``;
-  // Any other state may be a snapshot in a form of the program.
-  if (isEmpty && snapshot) throw new GoneError(text, { code: "gone" });
-  report(synod, text);
+  const text = `journal \`${journal}\` was truncated, so \`fold\` lacks its first events`;
+  throw new GoneError(`${text}; begin with its snapshot, or use \`journal.read\``, { code: "gone" });
 }
 
 /** Waits for the reply to a request whose key has a stored timeout. */

@@ -291,13 +291,13 @@ export class Journal extends journal.Journal<Synod> {
     }
     for (; page?.events.length; page = await this.read(name, page.next)) {
       for (const event of page.events) {
-        if ("dataRedacted" in event)
-          report(
-            this.caller,
-            `\`fold\` gets no data for a redacted event of journal \`${name}\`; use \`journal.read\``,
-          );
+        const { revision: at } = event;
+        if ("dataRedacted" in event) {
+          const text = `event ${at} of journal \`${name}\` was redacted, so \`fold\` lacks it`;
+          throw new GoneError(`${text}; use \`journal.read\``, { code: "gone" });
+        }
         state = step(state, event);
-        ({ revision } = event);
+        revision = at;
       }
     }
     return {

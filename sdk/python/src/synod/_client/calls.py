@@ -145,20 +145,13 @@ async def value(io: Blocking, key: str, default: Any) -> Any:
 
 
 async def _check_start(io: Blocking, journal: str, initial: Any) -> None:
-    """Report a fold of a truncated journal, unless it begins with the snapshot."""
-    snapshot, is_empty = None, False
-    with suppress(GoneError):
+    """Refuse a fold of a truncated journal, unless it begins with the snapshot."""
+    with suppress(GoneError, TypeError):
         snapshot = (await io.journal.load(journal, limit=1)).snapshot
-    with suppress(TypeError):
-        plain = initial if isinstance(initial, bytes) else as_sent(initial, "")
-        if snapshot and snapshot.state == plain:
+        if snapshot and snapshot.state == (initial if isinstance(initial, bytes) else as_sent(initial, "")):
             return
-        is_empty = not plain
-    text = f"journal `{journal}` was truncated, so `fold` lacks its first events; use a snapshot and `journal.load`"
-    # Any other state may be a snapshot in a form of the program. Without a snapshot, the rest may be all that it wants.
-    if is_empty and snapshot:
-        raise GoneError(text, {"code": "gone"})
-    report(text)
+    text = f"journal `{journal}` was truncated, so `fold` lacks its first events; begin with its snapshot"
+    raise GoneError(f"{text}, or use `journal.read`", {"code": "gone"})
 
 
 async def fold(io: Blocking, journal: str, step: Callable[[T, ReadEvent], T], state: T) -> Folded[T]:
@@ -173,6 +166,7 @@ async def fold(io: Blocking, journal: str, step: Callable[[T, ReadEvent], T], st
         revision = oldest - 1
     async for event in page:
         if hasattr(event, "data_redacted"):
-            report(f"`fold` gets no data for a redacted event of journal `{journal}`; use `journal.read`")
+            text = f"event {event.revision} of journal `{journal}` was redacted, so `fold` lacks it; use `journal.read`"
+            raise GoneError(text, {"code": "gone"})
         state, revision = step(state, event), event.revision
     return Folded(state, revision)
