@@ -169,4 +169,12 @@ since! { V0_5:
     replays_by_rules,
     /// The limits of a space for tasks and their memory refuse new work, and nothing that a running task records or spawns.
     spares_running_tasks,
+    /// A grant or a new token keeps the confinement of its name, a table's tokens reach only keys, and limits and cards need a right of their own.
+    keeps_confinements,
+    /// The pause and the budget of an agent bind the names that it creates.
+    binds_created_names,
+    /// Only the credential of a voter casts its vote.
+    binds_voters,
+    /// A message of a group whose lease was lost is delivered alone.
+    isolates_lost_messages,
 }

@@ -42,7 +42,7 @@
 //!
 //! Not included: the meaning of a body; exactly-once delivery over a network (put the ack and its effect into one transaction); order between messages of different keys in a group; push to external addresses.
 //!
-//! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `life` (state transitions of a message in a group), `ask`, `why`, `check`.
+//! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `suspects` (messages that go alone), `life` (state transitions of a message in a group), `ask`, `why`, `check`.
 
 mod ask;
 mod blame;
@@ -59,6 +59,7 @@ mod names;
 mod publish;
 mod read;
 mod rows;
+mod suspects;
 mod vocabulary;
 mod why;
 
@@ -170,6 +171,9 @@ tables! {
         breakers: Breakers,
         /// Groups whose last grant was a retry.
         retried_last: Ordered<Serial>,
+    } later {
+        /// (group, row): messages whose last attempt has ended with a lost lease.
+        suspects: Ordered<(Serial, Serial)>,
     }
 }
 

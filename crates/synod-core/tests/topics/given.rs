@@ -3,10 +3,33 @@
 use super::*;
 
 impl Model {
+    /// Ends an attempt whose lease or session has ended.
+    pub fn is_lost(&mut self, group: &str, topic: &str, offset: u64) {
+        if self.comes_back(group, topic, offset, 0) == "ready" {
+            self.open(group, topic, offset).unwrap().lost = true;
+        }
+    }
+
+    /// Whether a member gets nothing, because a message that was lost must be alone.
+    pub fn drains(&self, Waiter { group, agent, session, .. }: &Waiter) -> bool {
+        let is_own = |lease: &Lease| (lease.agent, lease.session) == (*agent, *session);
+        let mut lost = self.groups[group].open.iter().filter(|open| open.lost);
+        lost.any(|open| open.state == "ready" || open.lease.as_ref().is_some_and(is_own))
+            && self.hands(group, *agent, *session) > 0
+    }
+
     fn take(&mut self, waiter: &Waiter, max: usize) -> Vec<Given> {
         let group = &*waiter.group;
         let mut taken = Vec::new();
         self.look_around(group);
+        if self.drains(waiter) {
+            return taken;
+        }
+        let lost = self.groups[group].open.iter().filter(|open| open.lost && open.state == "ready");
+        let lost = lost.filter(|open| open.offset >= self.topics[&open.topic].first(self.now));
+        if let Some(Open { topic, offset, .. }) = lost.min_by_key(|open| open.born).cloned() {
+            return vec![self.give(waiter, &topic, offset)];
+        }
         let turn = self.groups[group].turn;
         let (before, after): (Vec<String>, Vec<String>) =
             self.topics_of(group).into_iter().partition(|name| self.topics[name].id <= turn);
@@ -77,7 +100,18 @@ impl Model {
         let of_key = |open: &Open| key != 0 && open.topic == topic && open.key == key;
         let state = if self.groups[group].open.iter().any(of_key) { "blocked" } else { "ready" };
         let name = topic.to_string();
-        let open = Open { topic: name, offset, key, state, attempts: 0, tried: 0, at: 0, lease: None, born };
+        let open = Open {
+            topic: name,
+            offset,
+            key,
+            state,
+            attempts: 0,
+            tried: 0,
+            at: 0,
+            lease: None,
+            lost: false,
+            born,
+        };
         let group = self.group(group);
         group.open.push(open);
         group.shares.get_mut(topic).unwrap().cursor = offset + 1;
@@ -177,7 +211,9 @@ impl Model {
             loop {
                 self.line.sort_by_key(|waiter| waiter.ticket);
                 let able = self.line.iter().position(|waiter| {
-                    waiter.group == group && self.hands(&group, waiter.agent, waiter.session) < HANDS_MAX
+                    waiter.group == group
+                        && !self.drains(waiter)
+                        && self.hands(&group, waiter.agent, waiter.session) < HANDS_MAX
                 });
                 let Some(at) = able else { break };
                 let waiter = self.line[at].clone();

@@ -135,7 +135,7 @@ impl Model {
         let groups: Vec<String> = self.groups.keys().cloned().collect();
         for name in &groups {
             for (_, topic, offset) in self.leave_group_rows(name, agent, session) {
-                self.comes_back(name, &topic, offset, 0);
+                self.is_lost(name, &topic, offset);
             }
             self.group(name).members.remove(&(agent, session));
         }

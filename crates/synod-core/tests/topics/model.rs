@@ -96,6 +96,8 @@ pub struct Open {
     /// Delayed: end of the delay.
     pub at: u64,
     pub lease: Option<Lease>,
+    /// Whether its last attempt has ended with a lost lease.
+    pub lost: bool,
     /// Number in the order of creation.
     pub born: u64,
 }
@@ -415,7 +417,7 @@ impl Model {
     pub fn comes_back(&mut self, group: &str, topic: &str, offset: u64, pause: u64) -> &'static str {
         let now = self.now;
         let open = self.open(group, topic, offset).unwrap();
-        open.lease = None;
+        (open.lease, open.lost) = (None, false);
         open.tried = (open.tried + 1).min(TRIED_MAX);
         (open.state, open.at) = if pause == 0 { ("ready", 0) } else { ("delayed", now + pause) };
         let (state, attempts) = (open.state, open.attempts);
@@ -463,8 +465,18 @@ impl Model {
             None => "ready",
         };
         let topic_name = topic.to_string();
-        let open =
-            Open { topic: topic_name, offset, key, state, attempts: 0, tried, at: 0, lease: None, born };
+        let open = Open {
+            topic: topic_name,
+            offset,
+            key,
+            state,
+            attempts: 0,
+            tried,
+            at: 0,
+            lease: None,
+            lost: false,
+            born,
+        };
         self.group(group).open.push(open);
         if state == "ready" {
             self.ready(group, topic);
@@ -524,7 +536,7 @@ impl Model {
                 Some((topic, offset)) => {
                     let open = self.open(&name, &topic, offset).unwrap();
                     if open.lease.is_some() {
-                        self.comes_back(&name, &topic, offset, 0);
+                        self.is_lost(&name, &topic, offset);
                     } else {
                         open.state = "ready";
                         self.ready(&name, &topic);
@@ -551,7 +563,9 @@ impl Model {
                 assert_eq!(active.len(), 1, "one message of key {key} in {topic} is not blocked in {name}");
             }
             let able = self.line.iter().find(|waiter| {
-                waiter.group == *name && self.hands(name, waiter.agent, waiter.session) < HANDS_MAX
+                waiter.group == *name
+                    && !self.drains(waiter)
+                    && self.hands(name, waiter.agent, waiter.session) < HANDS_MAX
             });
             let Some(waiter) = able else { continue };
             for (topic, share) in &group.shares {

@@ -46,3 +46,23 @@ fn too_many_behind_one_key_say_what_helps() {
     let fetched = say(&mut world, "topic.fetch", json!({"group": "till"})).unwrap();
     assert_eq!(fetched["messages"][0]["offset"], 251, "the advice helps");
 }
+
+#[test]
+fn a_message_that_kills_its_member_dies_alone() {
+    let mut world = World::new();
+    let messages = vec![json!({"body": 1}); 4];
+    say(&mut world, "topic.publish_all", json!({"topic": "orders", "messages": messages})).unwrap();
+    say(&mut world, "topic.join", json!({"group": "till", "topic": "orders", "from": "start"})).unwrap();
+    for _ in 0..10 {
+        let fetched =
+            say(&mut world, "topic.fetch", json!({"group": "till", "max": 4, "lease_ms": 1_000})).unwrap();
+        let held = fetched["messages"].as_array().unwrap();
+        for one in held.iter().filter(|_| held.iter().all(|it| it["offset"] != 1)) {
+            let ack = json!({"group": "till", "offset": one["offset"], "fence": one["fence"]});
+            say(&mut world, "topic.ack", ack).unwrap();
+        }
+        world.time += 2_000;
+    }
+    let group = world.asked("topic.group", json!({"group": "till"}));
+    assert_eq!((&group["acked"], &group["dead"]), (&json!(3), &json!(1)), "{group}");
+}

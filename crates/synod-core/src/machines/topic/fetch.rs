@@ -112,6 +112,12 @@ impl Topics {
     ) -> Vec<Delivered> {
         self.discover(group, taker.now, settings);
         self.start_counting_blocked(group, settings);
+        if self.must_drain(group, taker.who) {
+            return Vec::new();
+        }
+        if let Some(suspect) = self.take_suspect(group, taker, out) {
+            return vec![suspect];
+        }
         let (mut taken, mut bytes) = (Vec::new(), 0);
         let turn = self.tables.turns.get(group).copied().unwrap_or_default();
         // First the topics after the last one, then from the beginning up to and including it.
@@ -318,7 +324,8 @@ impl Topics {
         let able = |ticket: u64| {
             let waiter = self.tables.waiters.get(Serial(ticket)).copied()?;
             let who = MemberId { agent: waiter.agent, reader: waiter.reader };
-            let free = self.free_leases(group, who, settings).ok()?;
+            let free =
+                self.free_leases(group, who, settings).ok().filter(|_| !self.must_drain(group, who))?;
             Some((Index(ticket), waiter, who, waiter.max.min(free)))
         };
         let Some((ticket, waiter, who, max)) = self.line(group).find_map(able) else { return false };

@@ -38,6 +38,7 @@ impl Topics {
         let Some(held) = self.tables.held.get(row).copied() else { return };
         let HeldRow { group, topic, offset, key, state, .. } = held;
         self.tables.held.del(row);
+        self.tables.suspects.del((group, row));
         self.tables.places.del(&(group, topic, offset));
         self.tables.spots.del((topic, offset, group));
         self.tables.ready.del((group, topic, offset));
@@ -148,6 +149,9 @@ impl Topics {
         out.event(&MessageExpired { topic, group, offset: held.offset, state, why });
         self.record_attempt(row, reason, now);
         self.end_attempt(row, reason, Some(0), now, settings, out);
+        if state == State::Ready && why != "claim" && settings.rules().isolates_lost_messages() {
+            self.tables.suspects.put((held.group, row));
+        }
     }
 
     /// Whether the message has had its last attempt.
@@ -175,6 +179,7 @@ impl Topics {
             (held.state, held.until) = (State::Delayed, now.plus(pause));
         }
         let held = *held;
+        self.tables.suspects.del((held.group, row));
         if is_fatal || self.is_last(&held) {
             self.die(row, held, reason, now, settings, out);
         } else if pause == 0 {

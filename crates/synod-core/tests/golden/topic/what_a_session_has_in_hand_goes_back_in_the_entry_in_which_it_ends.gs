@@ -29,7 +29,6 @@ parked as #7
   topic.expired {"topic":"orders","group":"g","offset":1,"state":"ready","why":"session"}
   topic.left {"topic":"orders","group":"g","agent":"wren"}
   topic.delivered {"topic":"orders","group":"g","offset":0,"fence":11,"agent":"robin","attempt":2}
-  topic.delivered {"topic":"orders","group":"g","offset":1,"fence":12,"agent":"robin","attempt":2}
-answer to #7: {"messages":[{"offset":0,"fence":11,"attempt":2,"until":41000,"from":"heron","at":1000,"body":1,"headers":[]},{"offset":1,"fence":12,"attempt":2,"until":41000,"from":"heron","at":1000,"body":2,"headers":[]}]}
-{"group":"g","topic":"orders","since":1000,"attempts_max":5,"lag":2,"pending":2,"dead":0,"acked":0,"missed":0,"waiting":0,"members":[{"agent":"robin","since":1000,"heard":1000,"holds":2}],"topics":[{"topic":"orders","cursor":2,"next":2,"lag":2}]}
+answer to #7: {"messages":[{"offset":0,"fence":11,"attempt":2,"until":41000,"from":"heron","at":1000,"body":1,"headers":[]}]}
+{"group":"g","topic":"orders","since":1000,"attempts_max":5,"lag":2,"pending":2,"dead":0,"acked":0,"missed":0,"waiting":0,"members":[{"agent":"robin","since":1000,"heard":1000,"holds":1}],"topics":[{"topic":"orders","cursor":2,"next":2,"lag":2}]}
 stale: cannot acknowledge message 0 of `orders`: it has been leased to `robin` since 00:00:11 UTC and you are `wren`; skip it and fetch again [holder robin]
