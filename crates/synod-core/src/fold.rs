@@ -28,6 +28,7 @@
 mod approved;
 mod ask;
 mod authority;
+mod confinements;
 mod council;
 mod deferred;
 mod enrolled;

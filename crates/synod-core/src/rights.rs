@@ -41,7 +41,7 @@ record! {
         role: Role,
         /// blake3 hash of its bearer token; left out if it has none.
         token: Option<Digest>,
-        /// What it is limited to: `machine:prefix`, or a prefix for every machine. Empty: no limit.
+        /// What it is limited to: `machine:prefix`, `=machine:name`, or a prefix for every machine. Empty: no limit.
         prefixes: Vec<Box<str>>,
         /// The principal that enrolled it: revoking that one revokes this one, too. None if an admin granted it.
         by: Option<Box<str>>,
@@ -55,6 +55,8 @@ record! {
         until: Option<Millis>,
         /// The previous token, for as long as it is still valid.
         former: Option<FormerToken>,
+        /// Whether it may change rate limits and expose queues. An admin always may.
+        operates: bool,
     }
     /// A token that was replaced.
     pub struct FormerToken {
@@ -78,6 +80,7 @@ impl Principal {
             owner: None,
             until: None,
             former: None,
+            operates: false,
         }
     }
 
@@ -151,13 +154,7 @@ impl Principal {
         }
         let prefixes = match is_included {
             true => self.prefixes.clone(),
-            false if self.prefixes.is_empty() => above.prefixes.clone(),
-            false => {
-                let pairs =
-                    self.prefixes.iter().flat_map(|own| above.prefixes.iter().map(move |other| (own, other)));
-                let shared = distinct(pairs.filter_map(|(own, other)| shared(own, other)).collect());
-                if shared.is_empty() { vec![NO_NAMES.into()] } else { shared }
-            }
+            false => common(&self.prefixes, &above.prefixes),
         };
         Some(Principal { role, until, prefixes, ..self.clone() })
     }
@@ -175,7 +172,7 @@ impl Principal {
     /// Checks whether an agent of this principal may have this name. Prefixes of other machines do not limit agent names.
     pub fn allow_agent(&self, who: &str, name: &str) -> Result<(), Refusal> {
         let prefixes = self.prefixes.iter().map(|prefix| &**prefix);
-        let of_agents = |prefix: &&str| prefix.split_once(':').is_none_or(|(of, _)| of == "agent");
+        let of_agents = |prefix: &&str| Prefix::of(prefix).machine.is_none_or(|of| of == "agent");
         let mut prefixes = prefixes.filter(of_agents).peekable();
         if prefixes.peek().is_none() || prefixes.any(|prefix| covers(prefix, "agent", name)) {
             return Ok(());
@@ -187,20 +184,41 @@ impl Principal {
     }
 }
 
+/// `start`, `machine:start`, or `=machine:name` for one name.
+struct Prefix<'p> {
+    machine: Option<&'p str>,
+    start: &'p str,
+    is_whole: bool,
+}
+
+impl Prefix<'_> {
+    fn of(text: &str) -> Prefix<'_> {
+        let Some((machine, start)) = text.split_once(':') else {
+            return Prefix { machine: None, start: text, is_whole: false };
+        };
+        let whole = machine.strip_prefix('=');
+        Prefix { machine: whole.or(Some(machine)), start, is_whole: whole.is_some() }
+    }
+
+    fn fits(&self, name: &str) -> bool {
+        if self.is_whole { name == self.start } else { name.starts_with(self.start) }
+    }
+}
+
 /// Whether a prefix includes all names of another.
 fn is_within(inner: &str, outer: &str) -> bool {
-    match (outer.split_once(':'), inner.split_once(':')) {
-        (Some((of, outer)), Some((machine, inner))) => of == machine && inner.starts_with(outer),
-        (Some(_), None) => false,
-        (None, inner_of) => inner_of.map_or(inner, |(_, inner)| inner).starts_with(outer),
-    }
+    let (inner, outer) = (Prefix::of(inner), Prefix::of(outer));
+    outer.machine.is_none_or(|of| inner.machine == Some(of))
+        && outer.fits(inner.start)
+        && (inner.is_whole || !outer.is_whole)
 }
 
 /// The prefix of the names that two prefixes have in common.
 fn shared(one: &str, other: &str) -> Option<Box<str>> {
     // `kv:a` and `ab` share `kv:ab`.
     let in_machine = |of: &str, all: &str| {
-        let (machine, start) = of.split_once(':')?;
+        let Prefix { machine, start, is_whole } = Prefix::of(of);
+        let machine = machine.filter(|_| !is_whole)?;
         (!all.contains(':') && all.starts_with(start)).then(|| format!("{machine}:{all}").into())
     };
     let narrower = [(one, other), (other, one)].into_iter().find(|(inner, outer)| is_within(inner, outer));
@@ -210,11 +228,19 @@ fn shared(one: &str, other: &str) -> Option<Box<str>> {
         .or_else(|| in_machine(other, one))
 }
 
-fn covers(prefix: &str, machine: &str, name: &str) -> bool {
-    match prefix.split_once(':') {
-        Some((of, prefix)) => of == machine && name.starts_with(prefix),
-        None => name.starts_with(prefix),
+/// The prefixes of the names that two lists have in common.
+pub(crate) fn common(one: &[Box<str>], other: &[Box<str>]) -> Vec<Box<str>> {
+    if one.is_empty() || other.is_empty() {
+        return [one, other].concat();
     }
+    let pairs = one.iter().flat_map(|own| other.iter().map(move |other| (own, other)));
+    let shared = distinct(pairs.filter_map(|(own, other)| shared(own, other)).collect());
+    if shared.is_empty() { vec![NO_NAMES.into()] } else { shared }
+}
+
+fn covers(prefix: &str, machine: &str, name: &str) -> bool {
+    let prefix = Prefix::of(prefix);
+    prefix.machine.is_none_or(|of| of == machine) && prefix.fits(name)
 }
 
 #[cfg(test)]
@@ -234,6 +260,8 @@ mod tests {
             (&["build-"][..], Role::Agent, "deploy", false),
             (&["queue:build-"][..], Role::Agent, "build-1", true),
             (&["kv:build-"][..], Role::Agent, "build-1", false),
+            (&["=queue:build"][..], Role::Agent, "build", true),
+            (&["=queue:build"][..], Role::Agent, "build-1", false),
             (&[][..], Role::Reader, "build-1", false),
             (&[][..], Role::Admin, "build-1", true),
         ] {

@@ -11,6 +11,7 @@ mod budgets;
 mod calendar;
 mod callers;
 mod common;
+mod confinements;
 mod corpus;
 mod deferred;
 mod docs;

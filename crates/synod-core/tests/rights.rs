@@ -151,7 +151,7 @@ fn an_admin_that_is_confined_gives_nobody_more_than_it_has() {
         .unwrap();
     say(Who::agent(OWNER), "space.grant", r#"{"principal":"hand","role":"agent"}"#).unwrap();
     for beyond in [
-        r#"{"principal":"chief","role":"admin"}"#,
+        r#"{"principal":"chief","role":"admin","prefixes":[""]}"#,
         r#"{"principal":"in/new","role":"agent"}"#,
         r#"{"principal":"in/new","role":"agent","prefixes":["in/","out/"]}"#,
         r#"{"principal":"new","role":"agent","prefixes":["in/"]}"#,

@@ -105,13 +105,9 @@ def test_a_card_has_its_modes_and_can_be_cached(client: Client, ann: Caller) -> 
     assert ann.code("SendMessage", message=message(parts=[{"raw": "", "mediaType": "audio/ogg"}])) == -32005
 
 
-def test_a_token_names_the_other_queues_that_it_opens(client: Client) -> None:
-    client.queue.expose("work-internal", "Not for partners")
-    words = [SYNOD, "a2a", "token", "ann", "--queue", "work"]
-    assert (
-        "also opens `work-internal`"
-        in subprocess.run(words, env=variables(client), capture_output=True, text=True).stderr
-    )
+def test_a_token_opens_only_the_queue_that_it_names(client: Client) -> None:
+    words = [SYNOD, "a2a", "token", "ann", "--queue", "work", "--json"]
+    assert json.loads(subprocess.check_output(words, env=variables(client)))["prefixes"] == ["=queue:work"]
 
 
 def test_a_caller_that_accepts_only_text_gets_text(client: Client, ann: Caller) -> None:

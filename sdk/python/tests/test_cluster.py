@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
-from urllib.request import urlopen
+from urllib.request import Request, urlopen
 
 import pytest
 from conftest import Node, closed_port
@@ -47,7 +47,7 @@ def token(node: Node) -> str:
 
 
 def answered(node: Node) -> int:
-    with urlopen(f"{url(node)}/metrics") as answer:
+    with urlopen(Request(f"{url(node)}/metrics", headers={"authorization": f"Bearer {token(node)}"})) as answer:
         found = re.search(r'responses_total\{status="2xx"\} (\d+)', answer.read().decode())
     assert found
     return int(found[1])

@@ -117,10 +117,12 @@ def test_one_trace_leads_from_a_caller_to_an_outside_agent(client: Client, bridg
     with Agent().serving() as agent, running(client, *words, A2A_URL=agent.url, **more):
         done = Caller(client).exchange(request, **TRACE)[1]["result"]["task"]
     [heard], spans = agent.headers, json.loads(done["artifacts"][0]["parts"][0]["text"])
+    baggage = TRACE["baggage"] + ",seen=Ann%20Lee" * has_spans
+    assert (heard["tracestate"], heard.get("baggage")) == (TRACE["tracestate"], None)
+    assert client.kv.get("baggage").value == baggage
     if not has_spans:
-        assert {name: heard[name] for name in TRACE} == TRACE
+        assert heard["traceparent"] == TRACE["traceparent"]
         return
-    assert (heard["tracestate"], heard["baggage"]) == (TRACE["tracestate"], f"{TRACE['baggage']},seen=Ann%20Lee")
     assert {heard["traceparent"][3:35], *(span["trace"] for span in spans.values())} == {TRACE_ID}
     chain, parent = [], heard["traceparent"][36:52]
     while span := spans.pop(parent, None):

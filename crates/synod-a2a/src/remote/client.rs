@@ -127,9 +127,9 @@ impl Client {
         }
         request.headers_mut().insert("a2a-version", HeaderValue::from_static(version.name()));
         if let Some((body, trace)) = call {
-            for (name, value) in
-                trace.headers().iter().filter_map(|(name, it)| Some((*name, it.try_into().ok()?)))
-            {
+            // Baggage may have anything about a customer.
+            let headers = trace.headers().iter().filter(|(name, _)| *name != "baggage");
+            for (name, value) in headers.filter_map(|(name, it)| Some((*name, it.try_into().ok()?))) {
                 request.headers_mut().entry(name).or_insert(value);
             }
             *request.body_mut() = body.into();

@@ -60,8 +60,10 @@ async function timed(page, name, expected = "") {
 
 /** Prints what the node needs for so many runs. */
 async function sizes(runs) {
-  const metrics = await (await fetch(`${node.url}/metrics`)).text();
-  const state = Math.round(metrics.match(/^synod_state_bytes (\d+)/m)[1] / 1e3);
+  const headers = { authorization: `Bearer ${node.token}` };
+  const metrics = await (await fetch(`${node.url}/metrics`, { headers })).text();
+  const spaces = [...metrics.matchAll(/^synod_state_bytes\S* (\d+)/gm)];
+  const state = Math.round(spaces.reduce((sum, [, bytes]) => sum + Number(bytes), 0) / 1e3);
   const peak = readFileSync(`/proc/${node.process.pid}/status`, "utf8").match(/VmHWM:\s*(\d+)/)[1];
   const disk = parseInt(execFileSync("sh", ["-c", 'du -sk "$0" || true', node.data], { encoding: "utf8" }));
   console.log(`${runs} runs: state ${state} KB, peak of memory ${peak} KiB, disk ${disk} KiB`);

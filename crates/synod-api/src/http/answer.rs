@@ -18,7 +18,7 @@ use super::wire::{from_wire, to_wire};
 use super::{Server, console, openapi};
 use bytes::Bytes;
 use hyper::body::Incoming;
-use hyper::header::{AUTHORIZATION, CONNECTION, HeaderMap, HeaderValue};
+use hyper::header::{CONNECTION, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Request, Response};
 use std::convert::Infallible;
@@ -199,11 +199,7 @@ impl Server {
             }
             Route::Ready => Ok(health::readyz(&self.seen(&parts.headers), self.certified_until())),
             Route::Metrics => {
-                // An unknown token is a configuration error, so report it even on loopback.
-                let is_near = peer.ip().is_loopback() && !guard::is_proxied(parts);
-                if !is_near || parts.headers.contains_key(AUTHORIZATION) {
-                    self.authenticate(&parts.headers)?;
-                }
+                self.authenticate(&parts.headers)?;
                 Ok(self.metrics(&parts.headers, parts.uri.query().unwrap_or_default()).await)
             }
             Route::Copy => self.copy(parts).await,

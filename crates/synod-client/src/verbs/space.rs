@@ -22,11 +22,12 @@ verb! { "Give a principal a role, a token and the names that it may access. For 
     principal: String = "Name of the principal.",
     role: String = "The highest role that it can act in: `caller`, `reader`, `agent` or `admin`.",
     token: Option<String> = "blake3 hash of its bearer token, in hexadecimal; `synod agent token NAME` creates an agent's token and sends the hash for you. If left out, the token stays the same.",
-    prefixes: Vec<String> = "Names that it may access: prefixes, or `machine:prefix`. If left out: all names.",
+    prefixes: Vec<String> = "Names that it may access: prefixes, `machine:prefix`, or `=machine:name`. The empty prefix is all names. Default: as before, also before a revocation.",
     answers: bool = "Whether it may answer questions that agents ask people, as admins always may. Meant for people; an agent can never answer its own questions.",
     owner: Option<String> = "The person who is responsible for it.",
     ttl_ms: Option<u64> = "How long the credential is valid; 0: until it is revoked. Default: as before, or until it is revoked.",
     overlap_ms: Option<u64> = "How long the previous token stays valid when `token` replaces it. Default: not at all.",
+    operates: bool = "Whether it may change rate limits and expose queues, as admins always may.",
 } }
 
 verb! { "Remove a principal's rights. For admins: revoke the access of a person or a program."

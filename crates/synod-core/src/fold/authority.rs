@@ -215,11 +215,27 @@ impl Fold {
         }
         match command {
             Command::Queue(queue::Command::Answer(answer)) => self.authorise_answer(answer.task),
+            Command::Queue(
+                queue::Command::Limit(_) | queue::Command::Expose(_) | queue::Command::Unexpose(_),
+            ) => self.authorise_operation(command),
             Command::Ballot(ballot::Command::Cast(cast)) => self.authorise_vote(cast.ballot),
             Command::Schedule(schedule::Command::Fire(fire)) => self.authorise_schedule(fire.schedule),
             Command::Schedule(schedule::Command::Resume(resume)) => self.authorise_schedule(resume.schedule),
             _ => Ok(()),
         }
+    }
+
+    /// Rate limits and cards bind agents, so an agent changes them only with a grant. The owners of a council have no admin above them.
+    fn authorise_operation(&self, command: &Command<'_>) -> Result<(), Refusal> {
+        let who = &self.memo.caller.principal;
+        let is_free = !self.settings().rules().keeps_confinements() || self.council().is_some();
+        if is_free || self.memo.admin || self.rights(who)?.operates {
+            return Ok(());
+        }
+        Err(refusal::denied(format!(
+            "`{who}` may not use {}; ask an admin to send it, or to run `synod space grant {who} agent --operates`",
+            command.spec().name()
+        )))
     }
 
     /// Refuses a ballot that can never be decided because its voters share too few credentials.
@@ -274,15 +290,26 @@ impl Fold {
         })
     }
 
-    /// A vote can run the commands of the ballot's author. So a voter that the author could not know must not be a name that any credential has taken since.
+    /// A vote belongs to the credential of its voter. A voter that the author could not know must not be a name that any credential has taken since.
     fn authorise_vote(&self, ballot: Serial) -> Result<(), Refusal> {
-        let Memo { caller, admin, line, .. } = &self.memo;
-        let is_known = *admin || caller.agent < ballot || !self.settings().rules().checks_causes();
-        let author = self.machines.ballot.runs_for(ballot, &caller.name).filter(|_| !is_known);
-        match author {
+        let (Memo { caller, admin, line, .. }, rules) = (&self.memo, self.settings().rules());
+        let Some((author, runs_for)) = self.machines.ballot.of_open_seat(ballot, &caller.name) else {
+            return Ok(());
+        };
+        let own = self.machines.agent.principal_of(&caller.name).filter(|own| **own != *caller.principal);
+        // An agent of an admin has no credential of its own, so each admin may act as it.
+        let is_own = |own: &&str| **own == *caller.name || !self.acts_as_any(own, &caller.name);
+        if let Some(own) = own.filter(|_| rules.binds_voters()).filter(is_own) {
+            return Err(refusal::denied(format!(
+                "only the principal `{own}` may vote for `{}` in ballot {ballot}, and you are `{}`; use its token",
+                caller.name, caller.principal
+            )));
+        }
+        let is_known = *admin || caller.agent < ballot || !rules.checks_causes();
+        match runs_for.or(rules.binds_voters().then_some(author)).filter(|_| !is_known) {
             Some(author) if line.last() != Some(&caller.name) && !line.iter().any(|it| **it == *author) => {
                 Err(refusal::denied(format!(
-                    "ballot {ballot} runs commands as `{author}`, and the voter `{0}` did not exist when it was opened; vote with the token that an admin makes with `synod agent token {0}`",
+                    "ballot {ballot} is of `{author}`, and the voter `{0}` did not exist when it was opened; vote with the token that an admin makes with `synod agent token {0}`",
                     caller.name
                 )))
             }
@@ -314,13 +341,8 @@ impl Fold {
             )));
         }
         if !rights.may_answer() {
-            // A grant replaces the prefixes.
-            let prefixes = match rights.prefixes.is_empty() {
-                true => String::new(),
-                false => format!(" --prefixes {}", rights.prefixes.join(",")),
-            };
             return Err(refusal::denied(format!(
-                "`{who}` may not answer questions for people; a person can answer with `synod answer {task} TEXT`, or an admin can allow it with `synod space grant {who} agent --answers{prefixes}`"
+                "`{who}` may not answer questions for people; a person can answer with `synod answer {task} TEXT`, or an admin can allow it with `synod space grant {who} agent --answers`"
             )));
         }
         let Some(asker) = self.machines.queue.asker(task) else { return Ok(()) };

@@ -7,7 +7,7 @@ use super::Fold;
 use crate::machine::Verdict;
 use crate::machines::space as verbs;
 use crate::refusal::{self, Refusal};
-use crate::rights::{Principal, Role};
+use crate::rights::{Principal, Role, common};
 
 impl Fold {
     /// Creates a principal for an agent, with at most the caller's rights.
@@ -41,7 +41,7 @@ impl Fold {
         let id = self.machines.agent.enroll(&caller, name, admin, now, settings, &mut self.out)?;
         let above = self.rights(&caller.principal)?;
         let fresh = Principal {
-            prefixes: above.prefixes.clone(),
+            prefixes: common(&above.prefixes, &self.confinement(name, &[])),
             by: Some(caller.principal.clone()).filter(|by| **by != *name),
             since: self.made_here(),
             owner: above.owner.clone(),
@@ -60,6 +60,7 @@ impl Fold {
         }
         let prefixes = row.prefixes.clone();
         self.space.principals.put(name.into(), row);
+        self.machines.agent.confine(name, Vec::new());
         self.memo.valid = false;
         self.end_waits_as(id);
         if is_replaced && self.settings().rules().narrows_enrolled() {

@@ -7,6 +7,7 @@ use crate::codec::{Late, put_bytes, put_varint};
 use crate::entry::Envelope;
 use crate::ids::{Serial, Timestamp};
 use crate::json::{NoBodies, Render};
+use crate::list::distinct;
 use crate::machine::Context;
 use crate::machines::fleet::{self, At, Paused, target};
 use crate::machines::space::Commands;
@@ -14,6 +15,7 @@ use crate::machines::{Of, Question, Rank, Spent, lock, queue};
 use crate::reaction::Reaction;
 use crate::refusal::{self, Code, Consequence, Reason, Refusal};
 use crate::registry::Command;
+use crate::rights::Role;
 use crate::rules::Rules;
 use crate::spec::Spec;
 
@@ -21,6 +23,10 @@ impl Fold {
     /// After an upgrade: applies new rules to the budgets and credentials that exist.
     pub(super) fn adapt(&mut self, before: Rules) {
         let rules = self.settings().rules();
+        if !before.keeps_confinements() && rules.keeps_confinements() {
+            self.confine_tokens();
+            self.commit();
+        }
         let narrows = !before.budgets_by_counter() && rules.budgets_by_counter();
         if narrows || !before.admits_calls() && rules.admits_calls() {
             let moment = Timestamp { index: self.index.next(), time: self.time };
@@ -79,19 +85,37 @@ impl Fold {
         }
     }
 
+    /// The agents whose pauses and budgets bind one: itself, and those that have created it without being admins.
+    pub(super) fn with_creators<'s>(&'s self, agent: &'s str, line: &'s [Box<str>]) -> Vec<&'s str> {
+        if !self.settings().rules().binds_created_names() {
+            return vec![agent];
+        }
+        let is_bound =
+            |principal: &str| self.space.principals.get(principal).is_some_and(|row| row.role != Role::Admin);
+        let above = self.machines.agent.above(agent).filter(|(_, of)| is_bound(of)).map(|(name, _)| name);
+        let credentials = line.iter().map(|name| &**name).filter(|name| is_bound(name));
+        distinct([agent].into_iter().chain(above).chain(credentials).collect())
+    }
+
+    /// Those of them that pay. The name of a token that many agents share has no account, so each of them has the budget of an agent.
+    pub(super) fn paying<'s>(&'s self, agent: &'s str, line: &'s [Box<str>]) -> Vec<(Of, &'s str)> {
+        let creators = self.with_creators(agent, line).into_iter();
+        let others = creators.filter(|name| *name != agent && self.machines.fleet.has_account(name));
+        [agent].into_iter().chain(others).map(|name| (Of::Agent, name)).collect()
+    }
+
     /// The accounts of the caller.
     pub(super) fn own_accounts(&self) -> Vec<(Of, Box<str>)> {
-        let credentials = self.memo.line.iter().map(|name| (Of::Credential, name.clone()));
-        [(Of::Space, "".into()), (Of::Agent, self.memo.caller.name.clone())]
-            .into_iter()
-            .chain(credentials)
-            .collect()
+        let Memo { caller, line, .. } = &self.memo;
+        let agents = self.paying(&caller.name, line).into_iter().map(|(of, name)| (of, name.into()));
+        let credentials = line.iter().map(|name| (Of::Credential, name.clone()));
+        [(Of::Space, "".into())].into_iter().chain(agents).chain(credentials).collect()
     }
 
     /// The pause that stops the caller.
     pub(super) fn paused(&self) -> Option<(String, &Paused)> {
         let Memo { caller, line, rank, .. } = &self.memo;
-        self.machines.fleet.paused(&caller.name, line, *rank >= Rank::Person)
+        self.machines.fleet.paused(|| self.with_creators(&caller.name, line), line, *rank >= Rank::Person)
     }
 
     /// Adds what the caller has used to all accounts that it concerns, and asks people about budgets that are used up now.
@@ -235,7 +259,16 @@ impl Fold {
     /// Ends the waits of agents that were paused or have spent their budget, and takes back what paused ones hold.
     pub(super) fn halt(&mut self, of: Of, name: &str, takes_back: bool) {
         let agents: Vec<Serial> = match of {
-            Of::Agent => self.machines.agent.named(name).into_iter().collect(),
+            Of::Agent => {
+                let is_bound =
+                    |agent: &str, of: &str| self.with_creators(agent, &self.line_of(of)).contains(&name);
+                self.machines
+                    .agent
+                    .all()
+                    .filter(|(_, agent, of)| is_bound(agent, of))
+                    .map(|(agent, ..)| agent)
+                    .collect()
+            }
             Of::Credential => {
                 let below = self.space.principals.iter().map(|(principal, _)| principal);
                 let below =

@@ -99,7 +99,7 @@ impl Fold {
     ) -> [Usage; 3] {
         let (fleet, line) = (&self.machines.fleet, self.line_of(principal));
         let at = At::of(self.moment(), self.settings());
-        let mut accounts = vec![(Of::Agent, agent)];
+        let mut accounts = self.paying(agent, &line);
         accounts.extend(
             queues
                 .filter(|queue| fleet.closed(Of::Queue, queue, at).is_none())
@@ -116,12 +116,13 @@ impl Fold {
     /// The pause or budget that stops an agent, and whether it takes back what the agent holds.
     fn stop_for(&self, agent: &str, principal: &str) -> (Option<String>, bool) {
         let (fleet, line) = (&self.machines.fleet, self.line_of(principal));
-        if let Some((what, paused)) = fleet.paused(agent, &line, false) {
+        if let Some((what, paused)) = fleet.paused(|| self.with_creators(agent, &line), &line, false) {
             return (Some(what), !paused.gently);
         }
         let at = At::of(self.moment(), self.settings());
         let credentials = line.iter().map(|name| (Of::Credential, &**name));
-        let mut accounts = [(Of::Space, ""), (Of::Agent, agent)].into_iter().chain(credentials);
+        let agents = self.paying(agent, &line);
+        let mut accounts = [(Of::Space, "")].into_iter().chain(agents).chain(credentials);
         (accounts.find_map(|(of, name)| fleet.closed(of, name, at)), false)
     }
 }

@@ -193,8 +193,9 @@ impl Fold {
                 "a caller cannot answer questions for people; grant the role `agent` with `answers`",
             ));
         }
-        self.check_reign(grant.principal, Some(&grant.prefixes))?;
-        self.keep_owner(grant.principal, grant.role == Role::Admin && grant.prefixes.is_empty())?;
+        let prefixes = self.confinement(grant.principal, &grant.prefixes);
+        self.check_reign(grant.principal, Some(&prefixes))?;
+        self.keep_owner(grant.principal, grant.role == Role::Admin && prefixes.is_empty())?;
         self.check_token(grant.principal, grant.token)?;
         if grant.ttl_ms.is_some() && self.about.as_ref().is_some_and(|about| *about.owner == *grant.principal)
         {
@@ -206,7 +207,8 @@ impl Fold {
         // A direct grant by an admin does not depend on the principal that enrolled it.
         let mut rights = Principal {
             role: grant.role,
-            prefixes: grant.prefixes.clone(),
+            prefixes,
+            operates: grant.operates,
             by: None,
             answers: grant.answers,
             since: old.as_ref().map_or_else(|| self.made_here(), |row| row.since),
@@ -218,6 +220,7 @@ impl Fold {
             rights.renew(token, grant.overlap_ms.unwrap_or(0), self.time);
         }
         self.space.principals.put(grant.principal.into(), rights.clone());
+        self.machines.agent.confine(grant.principal, Vec::new());
         self.memo.valid = false;
         self.end_waits_under(grant.principal);
         if old.is_some() {
@@ -239,6 +242,7 @@ impl Fold {
         self.memo.valid = false;
         let mut gone: Vec<Box<str>> = vec![revoke.principal.into()];
         while let Some(principal) = gone.pop() {
+            self.remember_confinement(&principal);
             self.space.principals.del(&principal);
             self.end_waits_under(&principal);
             self.rights_changed(&principal, None);
@@ -456,7 +460,7 @@ fn no_upgrade(to: u16) -> Refusal {
 }
 
 fn right_shown(principal: &str, row: &Principal) -> verbs::RightShown {
-    let Principal { role, prefixes, by, owner, until, .. } = row.clone();
+    let Principal { role, prefixes, by, owner, until, operates, .. } = row.clone();
     verbs::RightShown {
         principal: principal.into(),
         role,
@@ -466,5 +470,6 @@ fn right_shown(principal: &str, row: &Principal) -> verbs::RightShown {
         owner,
         until,
         former_until: row.former.as_ref().map(|former| former.until),
+        operates,
     }
 }

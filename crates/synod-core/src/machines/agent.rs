@@ -327,6 +327,9 @@ tables! {
     } later {
         /// The last `report` of each session that has sent one.
         reports: Table<Reported>,
+    } later {
+        /// The prefixes of revoked principals that had any.
+        confinements: Map<Box<str>, Vec<Box<str>>>,
     }
 }
 

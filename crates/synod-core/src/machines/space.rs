@@ -114,7 +114,7 @@ record! {
         role: Role,
         /// blake3 hash of its bearer token, in hexadecimal; `synod agent token NAME` creates an agent's token and sends the hash for you. If left out, the token stays the same.
         token: Option<Digest>,
-        /// Names that it may access: prefixes, or `machine:prefix`. If left out: all names.
+        /// Names that it may access: prefixes, `machine:prefix`, or `=machine:name`. The empty prefix is all names. Default: as before, also before a revocation.
         prefixes: Vec<Box<str>> [0..=64],
         /// Whether it may answer questions that agents ask people, as admins always may. Meant for people; an agent can never answer its own questions.
         answers: bool,
@@ -124,6 +124,8 @@ record! {
         ttl_ms: Option<u64> [0..=315_360_000_000],
         /// How long the previous token stays valid when `token` replaces it. Default: not at all.
         overlap_ms: Option<u64> [0..=2_592_000_000],
+        /// Whether it may change rate limits and expose queues, as admins always may.
+        operates: bool,
     }
     /// Remove a principal's rights.
     pub struct Revoke<'a> {
@@ -368,6 +370,8 @@ record! {
         until: Option<Millis>,
         /// Until when its previous token is valid.
         former_until: Option<Millis>,
+        /// Whether it was granted the right to change rate limits and expose queues.
+        operates: bool,
     }
     /// List waiting requests.
     pub struct ListWaits<'a> {

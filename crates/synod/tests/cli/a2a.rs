@@ -52,6 +52,7 @@ fn a_function_in_rust_passes_on_a_question_and_makes_one_remote_task() {
 
 #[test]
 fn a_function_in_rust_knows_its_call_passes_on_its_trace_and_rejects() {
+    const TRACE: &str = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
     let house = House::open();
     let (url, space) = (expose(&house, "q"), house.space().agent("heron"));
     let mut call =
@@ -63,7 +64,12 @@ fn a_function_in_rust_knows_its_call_passes_on_its_trace_and_rejects() {
         Err::<(), _>(Failure::rejected(format!("{caller} {}", body["requestMetadata"])))
     };
     let said = std::thread::scope(|scope| {
-        let said = scope.spawn(|| call.env("BAGGAGE", "user=7").output().unwrap().stderr);
+        let said = scope.spawn(|| {
+            call.envs([("BAGGAGE", "user=7"), ("TRACEPARENT", TRACE), ("TRACESTATE", "a=1")])
+                .output()
+                .unwrap()
+                .stderr
+        });
         block(async {
             let waiting = Claim { wait_ms: 30_000, ..Claim::default() };
             let task = space.queue().claim("q", waiting).await.unwrap().remove(0);
@@ -72,7 +78,8 @@ fn a_function_in_rust_knows_its_call_passes_on_its_trace_and_rejects() {
         String::from_utf8(said.join().unwrap()).unwrap()
     });
     assert!(said.contains(r#"rejected the task: ann {"m":1}"#) && said.contains("sent as text"), "{said}");
-    assert_eq!(house.ask("queue claim next")["tasks"][0]["baggage"], "user=7");
+    let next = house.ask("queue claim next")["tasks"][0].take();
+    assert_eq!((&next["tracestate"], &next["baggage"]), (&json!("a=1"), &json!(null)));
 }
 
 #[test]

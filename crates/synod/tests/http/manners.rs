@@ -178,7 +178,6 @@ fn some_paths_need_no_credential() {
         ("/", "text/plain; charset=utf-8"),
         ("/healthz", "text/plain; charset=utf-8"),
         ("/readyz", "application/json"),
-        ("/metrics", "text/plain; version=0.0.4; charset=utf-8"),
         ("/openapi.json", "application/json"),
     ] {
         wire.send(format!("GET {path} HTTP/1.1\r\nhost: localhost\r\n\r\n"));
@@ -210,7 +209,7 @@ fn without_a_token_no_names_are_revealed() {
             assert!(!body.contains(secret), "{path} reveals {secret}: {body}");
         }
         if path == "/metrics" {
-            assert!(body.contains("\nsynod_requests_total ") && body.contains("\nsynod_ready 1"), "{body}");
+            assert!(body.contains("unauthenticated"), "{body}");
         }
     }
     // With a token, the readable spaces are listed.

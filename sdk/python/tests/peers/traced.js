@@ -16,8 +16,11 @@ function marked(call) {
   return context.with(propagation.setBaggage(context.active(), baggage?.setEntry("seen", { value: baggage.getEntry("user").value })), call);
 }
 
-const { queue } = new Synod();
-queue.work("child", (task) => task.callAgent(process.env.A2A_URL, task.text));
+const { kv, queue } = new Synod();
+queue.work("child", async (task) => {
+  await kv.put("baggage", task.baggage);
+  return task.callAgent(process.env.A2A_URL, task.text);
+});
 queue.work("work", async (task) => {
   await task.spawn("idle");
   const child = await task.step("plan", () => marked(async () => (await task.spawn("child", task.text)).id));

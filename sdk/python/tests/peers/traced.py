@@ -51,6 +51,7 @@ async def async_parent(task):
 
 
 def child(task):
+    synod.Client().kv.put("baggage", task.baggage)
     return task.call_agent(os.environ["A2A_URL"], task.text)
 
 

@@ -67,8 +67,10 @@ export class Remote {
     const given = Object.entries(isConfigured ? this.headers : {}).map(
       ([name, own]) => [name.toLowerCase(), own] as const,
     );
+    // Baggage may name a customer.
+    const trace = Object.entries(this.trace()).filter(([name]) => name !== "baggage");
     const headers = {
-      ...this.trace(),
+      ...Object.fromEntries(trace),
       ...Object.fromEntries(given),
       "a2a-version": version,
       "content-type": "application/json",

@@ -10,7 +10,7 @@ export interface OpenSeat {
   weight?: number | undefined;
   /** The voter's Ed25519 key, as `did:key:z6Mk…`; `synod agent key` creates one. Required if the ballot is `signed`. */
   key?: string | undefined;
-  /** The only principal that may vote for it. Default: any that may act as the agent. */
+  /** The only principal that may vote for it. Default: that of the agent. */
   principal?: string | undefined;
 }
 

@@ -106,6 +106,8 @@ export interface RightsPrincipal {
   until?: number;
   /** Until when its previous token is valid. */
   formerUntil?: number;
+  /** Whether it was granted the right to change rate limits and expose queues. */
+  operates: boolean;
 }
 
 /** The reply to `space.rights`. */
@@ -240,7 +242,7 @@ export interface TxnOptions {
 export interface GrantOptions {
   /** blake3 hash of its bearer token, in hexadecimal; `synod agent token NAME` creates an agent's token and sends the hash for you. If left out, the token stays the same. */
   token?: string | undefined;
-  /** Names that it may access: prefixes, or `machine:prefix`. If left out: all names. */
+  /** Names that it may access: prefixes, `machine:prefix`, or `=machine:name`. The empty prefix is all names. Default: as before, also before a revocation. */
   prefixes?: string[] | undefined;
   /** Whether it may answer questions that agents ask people, as admins always may. Meant for people; an agent can never answer its own questions. */
   answers?: boolean | undefined;
@@ -250,6 +252,8 @@ export interface GrantOptions {
   ttlMs?: number | undefined;
   /** How long the previous token stays valid when `token` replaces it. Default: not at all. */
   overlapMs?: number | undefined;
+  /** Whether it may change rate limits and expose queues, as admins always may. */
+  operates?: boolean | undefined;
 }
 
 /** The named arguments of `space.enroll`. */

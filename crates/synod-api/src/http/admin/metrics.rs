@@ -1,7 +1,7 @@
 //! `/metrics`, in the Prometheus text format 0.0.4.
 //!
-//! Without a token, it has only totals of the node. They are read from counters and never involve a loop.
-//! With a token, it has a value for each space that the token may read, and the metrics of queues and spending, which are queries.
+//! It needs a token, and has a value for each space that the token may read.
+//! Those are read from counters and never involve a loop, unlike the metrics of queues and spending, which are queries.
 
 use super::health;
 use crate::http::Server;

@@ -5,9 +5,8 @@
 //! Pages of other origins are refused, unless the options name them (`cors`).
 
 use crate::http::wire::problem::{No, Problem, invalid};
-use hyper::header::{AUTHORIZATION, CONNECTION, HOST, ORIGIN};
-use hyper::http::request::Parts;
-use hyper::{HeaderMap, Version};
+use hyper::HeaderMap;
+use hyper::header::{AUTHORIZATION, HOST, ORIGIN};
 use std::net::{IpAddr, SocketAddr};
 use synod_node::node::Fault;
 
@@ -97,16 +96,6 @@ fn bare(host: &str) -> &str {
 fn same(origin: &[u8], host: &str) -> bool {
     let rest = origin.strip_prefix(b"http://").or_else(|| origin.strip_prefix(b"https://"));
     rest.is_some_and(|authority| authority.eq_ignore_ascii_case(host.as_bytes()))
-}
-
-/// Whether a request shows that it comes from a proxy, so that its address says nothing about its sender.
-pub fn is_proxied(parts: &Parts) -> bool {
-    let tells =
-        |name: &str| name.starts_with("x-forwarded-") || ["forwarded", "via", "x-real-ip"].contains(&name);
-    // By default nginx adds no such header, but sends this.
-    let is_nginx =
-        parts.version == Version::HTTP_10 && parts.headers.get(CONNECTION).is_some_and(|it| it == "close");
-    is_nginx || parts.headers.keys().any(|name| tells(name.as_str()))
 }
 
 /// The BLAKE3 hash of the bearer token.

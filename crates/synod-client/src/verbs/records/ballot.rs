@@ -7,7 +7,7 @@ OpenSeat {
     voter: String = "The agent that votes.",
     weight: Option<u64> = "Weight of its vote. Default 1.",
     key: Option<String> = "The voter's Ed25519 key, as `did:key:z6Mk…`; `synod agent key` creates one. Required if the ballot is `signed`.",
-    principal: Option<String> = "The only principal that may vote for it. Default: any that may act as the agent.",
+    principal: Option<String> = "The only principal that may vote for it. Default: that of the agent.",
 } }
 
 record! { "Commands that run once, when an option wins."

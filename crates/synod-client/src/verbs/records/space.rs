@@ -71,6 +71,7 @@ RightsPrincipal {
     owner: Option<String> = "The person who is responsible for it.",
     until: Option<u64> = "When its credential expires.",
     former_until: Option<u64> = "Until when its previous token is valid.",
+    operates: bool = "Whether it was granted the right to change rate limits and expose queues.",
 } }
 
 record! { "The reply to `space.rights`."

@@ -127,6 +127,7 @@ impl Fold {
         }
         self.claim_agent(name)?;
         let grant = verbs::Grant {
+            operates: false,
             principal: name,
             role: Role::Agent,
             token: Some(*key),

@@ -195,6 +195,25 @@ impl Agents {
         self.with_ancestors(agent).any(|row| &*row.principal == principal)
     }
 
+    /// The prefixes of the revoked principal of this name.
+    pub(crate) fn confinement(&self, principal: &str) -> &[Box<str>] {
+        self.tables.confinements.get(principal).map_or(&[], |prefixes| prefixes)
+    }
+
+    /// Remembers them, or forgets them if there are none.
+    pub(crate) fn confine(&mut self, principal: &str, prefixes: Vec<Box<str>>) {
+        self.tables.confinements.del(principal);
+        if !prefixes.is_empty() {
+            self.tables.confinements.put(principal.into(), prefixes);
+        }
+    }
+
+    /// The names and principals of the agents above one, the nearest first.
+    pub(crate) fn above(&self, agent: &str) -> impl Iterator<Item = (&str, &str)> {
+        let rows = self.named(agent).into_iter().flat_map(|agent| self.with_ancestors(agent).skip(1));
+        rows.map(|row| (&*row.name, &*row.principal))
+    }
+
     /// An agent and its ancestors, from the agent upwards.
     fn with_ancestors(&self, agent: Serial) -> impl Iterator<Item = &Agent> + '_ {
         let mut next = Some(agent);

@@ -102,11 +102,14 @@ impl Ballots {
         }
     }
 
-    /// The principal whose commands a vote can run, unless the ballot names the key or principal of this voter, or it is no voter.
-    pub(crate) fn runs_for(&self, ballot: Serial, voter: &str) -> Option<&str> {
-        let row = self.tables.voters.get(&(ballot, voter.into()))?;
+    /// For a voter whose key or principal the ballot does not name: the principal that has opened it, and the one whose commands a vote can run.
+    pub(crate) fn of_open_seat(&self, ballot: Serial, voter: &str) -> Option<(&str, Option<&str>)> {
+        self.tables
+            .voters
+            .get(&(ballot, voter.into()))
+            .filter(|row| row.key.is_none() && row.principal.is_none())?;
         let mut stored = self.tables.following.under(ballot).filter_map(|(_, it)| it.deferred.as_ref());
-        stored.next().filter(|_| row.key.is_none() && row.principal.is_none()).map(|it| &*it.principal)
+        Some((&self.tables.asked.get(ballot)?.principal, stored.next().map(|it| &*it.principal)))
     }
 
     /// Stores the result of the commands.

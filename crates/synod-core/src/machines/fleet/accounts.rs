@@ -69,6 +69,12 @@ impl Fleet {
         self.sweep(at);
     }
 
+    /// Whether an agent has spent something, or has a budget under its own name.
+    pub(crate) fn has_account(&self, agent: &str) -> bool {
+        let key = (Of::Agent as u32, agent.into());
+        self.tables.accounts.get(&key).is_some() || self.tables.budgets.get(&key).is_some()
+    }
+
     fn sweep(&mut self, at: At) {
         for _ in 0..SWEPT {
             let oldest = self.tables.aged.iter().next().map(|(key, ())| key.clone());

@@ -73,11 +73,11 @@ impl Fleet {
         )))
     }
 
-    /// The pause that stops this agent. People can still use a paused space under their own names.
-    pub(crate) fn paused(
+    /// The pause of one of these agents or credentials. People can still use a paused space under their own names.
+    pub(crate) fn paused<'a>(
         &self,
-        agent: &str,
-        credentials: &[Box<str>],
+        agents: impl FnOnce() -> Vec<&'a str>,
+        credentials: &'a [Box<str>],
         is_person: bool,
     ) -> Option<(String, &Paused)> {
         if !self.stops_agents() {
@@ -85,7 +85,7 @@ impl Fleet {
         }
         let credentials = credentials.iter().map(|name| (Of::Credential, &**name));
         let space = Some((Of::Space, "")).filter(|_| !is_person);
-        let all = std::iter::once((Of::Agent, agent)).chain(credentials).chain(space);
+        let all = agents().into_iter().map(|name| (Of::Agent, name)).chain(credentials).chain(space);
         let mut found = all.filter_map(|(of, name)| {
             let paused = self.tables.paused.get(&(of as u32, name.into()))?;
             Some((format!("{} was {}", told(of, name), paused.halt), paused))

@@ -89,6 +89,10 @@ impl Queues {
         out.reply(&Unexposed { existed })
     }
 
+    pub(crate) fn is_exposed(&self, queue: &str) -> bool {
+        self.tables.cards.get(queue).is_some()
+    }
+
     pub(super) fn cards(&self, view: &View<'_>, list: &ListCards<'_>) -> Result<CardsShown, Refusal> {
         let rows = named(view, Some(Self::NAME), &self.tables.cards, list.queue, list.after);
         let rows = rows.take_while(|(queue, _)| list.queue.is_none_or(|only| *only == ***queue));

@@ -12,14 +12,14 @@
 {}
   ballot.opened {"ballot":2,"name":"b","question":"deploy?","by":"owner","round":1,"deadline":3601000}
 {"ballot":2,"needed":1,"total":1,"deadline":3601000,"round":1,"terms":"ad56417326cb0a1f2d0ff96a1b0cbd82a5df5dc6cb0f272d5214345f8b78d935"}
-denied: ballot 2 runs commands as `owner`, and the voter `ada` did not exist when it was opened; vote with the token that an admin makes with `synod agent token ada`
+denied: ballot 2 is of `owner`, and the voter `ada` did not exist when it was opened; vote with the token that an admin makes with `synod agent token ada`
   ballot.opened {"ballot":3,"name":"b","question":"deploy?","by":"owner","round":1,"deadline":3601000}
 {"ballot":3,"needed":1,"total":1,"deadline":3601000,"round":1,"terms":"192962858577470ee62cf613834fc5be6651439c6a98d1251cc6371b8e1472b4"}
   agent.met {"agent":"night","id":4}
   agent.met {"agent":"bob","id":5}
   space.enrolled {"agent":"bob","by":"night"}
 {"principal":"bob","id":5,"prefixes":[]}
-denied: ballot 3 runs commands as `owner`, and the voter `bob` did not exist when it was opened; vote with the token that an admin makes with `synod agent token bob`
+denied: ballot 3 is of `owner`, and the voter `bob` did not exist when it was opened; vote with the token that an admin makes with `synod agent token bob`
   agent.met {"agent":"ada","id":6}
   space.enrolled {"agent":"ada","by":"owner"}
 {"principal":"ada","id":6,"prefixes":[]}

@@ -16,19 +16,7 @@ conflict: `heron` already voted in ballot 3 as `heron`, and one principal has on
 {"counted":true,"again":false,"state":"open"}
 conflict: `heron` already voted in ballot 3 as `heron`, and one principal has one vote; give each voter a token of its own with `synod agent token`, or open the ballot with `shared_principals`
 
-# Whoever casts last for a seat has voted from it, and the one before has not any more.
+# An admin cannot replace the vote of another credential.
 > owner/heron ballot.cast {"ballot":$v,"choice":"yes"}
-> heron/heron-2 ballot.cast {"ballot":$v,"choice":"yes"}
-> owner/wren ballot.cast {"ballot":$v,"choice":"no"}
-> heron/heron ballot.cast {"ballot":$v,"choice":"no"}
-> heron/heron ballot.close {"ballot":$v}
 ---
-  ballot.cast {"ballot":3,"name":"n","voter":"heron","choice":"yes","changed":true}
-{"counted":true,"again":false,"state":"open"}
-  agent.met {"agent":"heron-2","id":4}
-  ballot.cast {"ballot":3,"name":"n","voter":"heron-2","choice":"yes","changed":false}
-{"counted":true,"again":false,"state":"open"}
-conflict: `owner` already voted in ballot 3 as `heron`, and one principal has one vote; give each voter a token of its own with `synod agent token`, or open the ballot with `shared_principals`
-conflict: `heron` already voted in ballot 3 as `heron-2`, and one principal has one vote; give each voter a token of its own with `synod agent token`, or open the ballot with `shared_principals`
-  ballot.decided {"ballot":3,"name":"n","choice":"yes","weight":2,"needed":2}
-{"state":"decided","choice":"yes"}
+denied: only the principal `heron` may vote for `heron` in ballot 3, and you are `owner`; use its token

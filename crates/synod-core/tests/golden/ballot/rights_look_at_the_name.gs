@@ -4,6 +4,7 @@
 > hand/build-1 ballot.cast {"ballot":$v,"choice":"yes"}
 > ask hand/ ballot.show {"ballot":$v}
 > ask hand/ ballot.list {}
+> hand/build-1 kv.put {"key":"build","value":1}
 > heron/heron ballot.open {"name":"build-it","question":"?","voters":["build-1","heron"]}
 > hand/build-1 ballot.cast {"ballot":$v,"choice":"yes"}
 > ask hand/ ballot.await {"ballot":$v}
@@ -18,11 +19,13 @@
 denied: `hand` has no access to this: its rights are limited to build
 denied: `hand` has no access to this: its rights are limited to build
 {"ballots":[]}
-  ballot.opened {"ballot":4,"name":"build-it","question":"?","by":"heron","round":1,"deadline":3601000}
-{"ballot":4,"needed":2,"total":2,"deadline":3601000,"round":1,"terms":"01507a338283a09955c5182415ba91f273f08322608027e1c74d28169296eb0c"}
-  agent.met {"agent":"build-1","id":5}
-  ballot.cast {"ballot":4,"name":"build-it","voter":"build-1","choice":"yes","changed":false}
+  agent.met {"agent":"build-1","id":4}
+  kv.put {"key":"build","revision":5}
+{"revision":5}
+  ballot.opened {"ballot":6,"name":"build-it","question":"?","by":"heron","round":1,"deadline":3601000}
+{"ballot":6,"needed":2,"total":2,"deadline":3601000,"round":1,"terms":"b8f1f139cf1e3b985ef5e57cf775ae927d074e592fb4d1c12f752928a21a97a1"}
+  ballot.cast {"ballot":6,"name":"build-it","voter":"build-1","choice":"yes","changed":false}
 {"counted":true,"again":false,"state":"open"}
 {"state":"open","waiting":true}
-{"ballots":[{"ballot":4,"name":"build-it","question":"?","state":"open","votes":1,"seats":2,"deadline":3601000}]}
-denied: ballot 4 was opened by `heron`; ask that agent or an admin to do this [holder heron]
+{"ballots":[{"ballot":6,"name":"build-it","question":"?","state":"open","votes":1,"seats":2,"deadline":3601000}]}
+denied: ballot 6 was opened by `heron`; ask that agent or an admin to do this [holder heron]

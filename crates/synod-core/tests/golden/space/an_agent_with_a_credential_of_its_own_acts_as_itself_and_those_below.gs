@@ -15,7 +15,7 @@
   space.enrolled {"agent":"heron","by":"owner"}
 {"principal":"heron","id":1,"prefixes":[]}
 {"agent":"heron","id":1,"state":"here","principal":"heron","parent":"owner","capabilities":[],"since":1000,"last":1000,"sessions":[{"session":2,"instance":"","since":1000,"last":1000,"ttl_ms":30000}]}
-{"principals":[{"principal":"heron","role":"agent","prefixes":[],"by":"owner","answers":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true}]}
+{"principals":[{"principal":"heron","role":"agent","prefixes":[],"by":"owner","answers":false,"operates":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true,"operates":false}]}
 
 # With it, one acts as heron and those below it; a name that nobody had comes to stand below it.
 > heron/heron kv.put {"key":"k","value":1}
@@ -87,7 +87,7 @@ denied: `heron` belongs to another principal, and a credential acts only as its 
   space.revoked {"principal":"heron-tests"}
   space.revoked {"principal":"heron-docs"}
 {}
-{"principals":[{"principal":"owner","role":"admin","prefixes":[],"answers":true},{"principal":"robin","role":"agent","prefixes":[],"answers":false}]}
+{"principals":[{"principal":"owner","role":"admin","prefixes":[],"answers":true,"operates":false},{"principal":"robin","role":"agent","prefixes":[],"answers":false,"operates":false}]}
 
 # Whom a credential proves, it can ask itself.
 > ask robin/ space.me

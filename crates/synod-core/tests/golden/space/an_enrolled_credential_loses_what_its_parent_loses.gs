@@ -26,7 +26,7 @@ parked as #6
 answer to #6: {"tasks":[]}
   space.granted {"principal":"leaf","role":"agent"}
 {}
-{"principals":[{"principal":"leaf","role":"agent","prefixes":["kv:docs/a","queue:docs/a"],"by":"sub","answers":false,"until":6000},{"principal":"night","role":"agent","prefixes":["docs/a"],"answers":false,"until":6000},{"principal":"owner","role":"admin","prefixes":[],"answers":true},{"principal":"sub","role":"agent","prefixes":["kv:docs/a","queue:docs/a"],"by":"night","answers":false,"until":6000}]}
+{"principals":[{"principal":"leaf","role":"agent","prefixes":["kv:docs/a","queue:docs/a"],"by":"sub","answers":false,"until":6000,"operates":false},{"principal":"night","role":"agent","prefixes":["docs/a"],"answers":false,"until":6000,"operates":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true,"operates":false},{"principal":"sub","role":"agent","prefixes":["kv:docs/a","queue:docs/a"],"by":"night","answers":false,"until":6000,"operates":false}]}
 denied: `leaf` has no access to `docs/b`: its rights are limited to kv:docs/a, queue:docs/a
   space.granted {"principal":"night","role":"agent"}
   space.granted {"principal":"sub","role":"agent"}
@@ -37,4 +37,4 @@ denied: `leaf` has no access to `docs/a`: its rights are limited to none:
   space.granted {"principal":"sub","role":"reader"}
   space.granted {"principal":"leaf","role":"reader"}
 {}
-{"principals":[{"principal":"leaf","role":"reader","prefixes":["none:"],"by":"sub","answers":false,"until":6000},{"principal":"night","role":"reader","prefixes":[],"answers":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true},{"principal":"sub","role":"reader","prefixes":["none:"],"by":"night","answers":false,"until":6000}]}
+{"principals":[{"principal":"leaf","role":"reader","prefixes":["none:"],"by":"sub","answers":false,"until":6000,"operates":false},{"principal":"night","role":"reader","prefixes":["src/"],"answers":false,"operates":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true,"operates":false},{"principal":"sub","role":"reader","prefixes":["none:"],"by":"night","answers":false,"until":6000,"operates":false}]}

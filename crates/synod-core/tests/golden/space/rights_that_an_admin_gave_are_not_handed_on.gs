@@ -40,7 +40,7 @@ denied: an admin granted the rights of `blue-sub`; ask an admin for a new token 
 > ask space.rights
 ---
   space.enrolled {"agent":"blue-sub","by":"blue-sub"}
-{"principal":"blue-sub","id":4,"prefixes":[]}
+{"principal":"blue-sub","id":4,"prefixes":["blue-"]}
   space.enrolled {"agent":"blue-deploy","by":"owner"}
 {"principal":"blue-deploy","id":3,"prefixes":[]}
-{"principals":[{"principal":"blue","role":"agent","prefixes":["blue-"],"answers":false},{"principal":"blue-deploy","role":"agent","prefixes":[],"answers":false},{"principal":"blue-sub","role":"agent","prefixes":[],"answers":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true}]}
+{"principals":[{"principal":"blue","role":"agent","prefixes":["blue-"],"answers":false,"operates":false},{"principal":"blue-deploy","role":"agent","prefixes":[],"answers":false,"operates":false},{"principal":"blue-sub","role":"agent","prefixes":["blue-"],"answers":false,"operates":false},{"principal":"owner","role":"admin","prefixes":[],"answers":true,"operates":false}]}

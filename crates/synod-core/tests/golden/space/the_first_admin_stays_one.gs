@@ -15,4 +15,4 @@ conflict: `owner` is the first admin of this space and must stay an admin
   space.revoked {"principal":"second"}
 {}
 not_found: unknown principal `second`
-{"principals":[{"principal":"owner","role":"admin","prefixes":[],"answers":true}]}
+{"principals":[{"principal":"owner","role":"admin","prefixes":[],"answers":true,"operates":false}]}

@@ -34,9 +34,24 @@ pub fn command() -> Command {
     let token = Command::new("token")
         .about("Create the token of a caller, which sees only its own tasks")
         .arg(word("caller", "NAME", "The caller; a new token replaces its previous one"))
-        .arg(option("queue", "PREFIX", "Allow only queues whose names begin like this; repeatable; default: as before, or all exposed ones").action(ArgAction::Append))
-        .arg(option("ttl", "MS", "How long the token is valid, such as 30d; default: as before, or until it is revoked"))
-        .arg(option("out", "FILE", "Write the token to this new file, readable only by you, instead of printing it"))
+        .arg(
+            option(
+                "queue",
+                "QUEUE",
+                "Allow only this queue; repeatable; default: as before, or all exposed ones",
+            )
+            .action(ArgAction::Append),
+        )
+        .arg(option(
+            "ttl",
+            "MS",
+            "How long the token is valid, such as 30d; default: as before, or until it is revoked",
+        ))
+        .arg(option(
+            "out",
+            "FILE",
+            "Write the token to this new file, readable only by you, instead of printing it",
+        ))
         .after_help("Example: synod a2a token partner --queue review --ttl 30d");
     Command::new("a2a")
         .about("Expose queues as A2A agents, and call other agents")
@@ -124,11 +139,7 @@ async fn token(place: &Place, space: &Space, matches: &ArgMatches) -> Result<Exi
             row.role
         )));
     }
-    let mut prefixes: Vec<String> =
-        matches.words("queue").iter().map(|queue| format!("queue:{queue}")).collect();
-    if prefixes.is_empty() {
-        prefixes = known.map(|row| row.prefixes).unwrap_or_default();
-    }
+    let prefixes = matches.words("queue").iter().map(|queue| format!("=queue:{queue}")).collect();
     let (file, token) = (out.map(TokenFile::create).transpose()?, random_token()?);
     let grant = Grant {
         principal: name.into(),
@@ -140,24 +151,14 @@ async fn token(place: &Place, space: &Space, matches: &ArgMatches) -> Result<Exi
     };
     space.send(&grant).await?;
     file.map(|file| file.keep(&token)).transpose()?;
-    let json = json!({"caller": name, "prefixes": grant.prefixes, "token": out.is_none().then_some(&token), "file": out});
+    let granted = space.send(&Rights {}).await?.principals.into_iter().find(|row| row.principal == name);
+    let json = json!({"caller": name, "prefixes": granted.map(|row| row.prefixes), "token": out.is_none().then_some(&token), "file": out});
     let name = show::harmless(name);
     place.say(json, out.map_or(token, |path| format!("the token of `{name}` is in {path}")))?;
     if !place.json {
         show::note(format!(
             "`{name}` sends it as `Authorization: Bearer TOKEN`; to revoke it: synod space revoke {name}"
         ));
-        let named = matches.words("queue");
-        let cards =
-            space.send(&Cards { limit: Some(1_000), ..Cards::default() }).await.unwrap_or_default().cards;
-        for ExposeReply { queue, .. } in cards {
-            if !named.contains(&queue) && named.iter().any(|prefix| queue.starts_with(prefix)) {
-                show::note(format!(
-                    "--queue is a prefix, so the token also opens `{}`",
-                    show::harmless(&queue)
-                ));
-            }
-        }
     }
     Ok(Exit::Done)
 }

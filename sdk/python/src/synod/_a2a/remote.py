@@ -57,7 +57,8 @@ class Remote:
 
     def _exchange(self, url: str, version: str, body: Fields | None = None) -> Any:
         is_configured = _origin(url) == _origin(self.card)
-        headers = {**self.trace, **(self._headers if is_configured else {}), "a2a-version": version}
+        trace = {name: own for name, own in self.trace.items() if name != "baggage"}  # It may name a customer.
+        headers = {**trace, **(self._headers if is_configured else {}), "a2a-version": version}
         headers["content-type"] = "application/json"
         status, location, text = exchange(url, headers, None if body is None else json.dumps(body).encode())
         said = f"{url} has answered {status}"

@@ -24,7 +24,7 @@ class OpenSeat(TypedDict):
     """The voter's Ed25519 key, as `did:key:z6Mk…`; `synod agent key` creates one. Required if the ballot is `signed`."""
 
     principal: NotRequired[str]
-    """The only principal that may vote for it. Default: any that may act as the agent."""
+    """The only principal that may vote for it. Default: that of the agent."""
 
 
 class OpenThen(TypedDict):

@@ -153,6 +153,9 @@ class RightsPrincipal(Record):
     former_until: int | None = None
     """Until when its previous token is valid."""
 
+    operates: bool = False
+    """Whether it was granted the right to change rate limits and expose queues."""
+
 
 class RightsReply(Reply):
     """The reply to `space.rights`."""
@@ -376,6 +379,7 @@ class Space(Handle):
         owner: str | None = None,
         ttl_ms: int | None = None,
         overlap_ms: int | None = None,
+        operates: bool = False,
     ) -> Reply:
         """Give a principal a role, a token and the names that it may access.
 
@@ -385,13 +389,14 @@ class Space(Handle):
             principal: Name of the principal.
             role: The highest role that it can act in: `caller`, `reader`, `agent` or `admin`.
             token: blake3 hash of its bearer token, in hexadecimal; `synod agent token NAME` creates an agent's token and sends the hash for you. If left out, the token stays the same.
-            prefixes: Names that it may access: prefixes, or `machine:prefix`. If left out: all names.
+            prefixes: Names that it may access: prefixes, `machine:prefix`, or `=machine:name`. The empty prefix is all names. Default: as before, also before a revocation.
             answers: Whether it may answer questions that agents ask people, as admins always may. Meant for people; an agent can never answer its own questions.
             owner: The person who is responsible for it.
             ttl_ms: How long the credential is valid; 0: until it is revoked. Default: as before, or until it is revoked.
             overlap_ms: How long the previous token stays valid when `token` replaces it. Default: not at all.
+            operates: Whether it may change rate limits and expose queues, as admins always may.
         """
-        return self._call("grant", Reply, {"principal": principal, "role": role}, token=token, prefixes=prefixes, answers=answers or None, owner=owner, ttl_ms=ttl_ms, overlap_ms=overlap_ms)
+        return self._call("grant", Reply, {"principal": principal, "role": role}, token=token, prefixes=prefixes, answers=answers or None, owner=owner, ttl_ms=ttl_ms, overlap_ms=overlap_ms, operates=operates or None)
 
     def revoke(
         self,
@@ -607,9 +612,10 @@ class AsyncSpace(AsyncHandle):
         owner: str | None = None,
         ttl_ms: int | None = None,
         overlap_ms: int | None = None,
+        operates: bool = False,
     ) -> Reply:
         """Give a principal a role, a token and the names that it may access. See `Space.grant`."""
-        return await self._call("grant", Reply, {"principal": principal, "role": role}, token=token, prefixes=prefixes, answers=answers or None, owner=owner, ttl_ms=ttl_ms, overlap_ms=overlap_ms)
+        return await self._call("grant", Reply, {"principal": principal, "role": role}, token=token, prefixes=prefixes, answers=answers or None, owner=owner, ttl_ms=ttl_ms, overlap_ms=overlap_ms, operates=operates or None)
 
     async def revoke(
         self,

@@ -31,7 +31,7 @@ record! {
         weight: Option<u64> [1..=1_000_000_000],
         /// The voter's Ed25519 key, as `did:key:z6Mk…`; `synod agent key` creates one. Required if the ballot is `signed`.
         key: Option<&'a str> [1..=100],
-        /// The only principal that may vote for it. Default: any that may act as the agent.
+        /// The only principal that may vote for it. Default: that of the agent.
         principal: Option<&'a str> [1..=200],
     }
     /// Commands that run when an option wins.
