@@ -134,7 +134,7 @@ settings! {
     task_keep_ms = 30 * DAY, 0, 3650 * DAY, before DAY;
     /// How many finished, dead and cancelled tasks are kept; the oldest are deleted first.
     task_keep_max = 100_000, 0, 100_000_000;
-    /// Unfinished tasks in the space, beyond which pushes are refused. Running tasks still spawn children.
+    /// Unfinished tasks in the space.
     tasks_max = 10_000_000, 1, 1 << 40;
     /// Queues.
     queues_max = 10_000, 1, 1_000_000;
@@ -148,7 +148,7 @@ settings! {
     keys_max = 1_000_000, 1, 1 << 40;
     /// Revisions kept for each key.
     history_max = 16, 0, 10_000;
-    /// Bytes of payloads held in memory, beyond which new work is refused. Running tasks still record steps and spawn children.
+    /// Bytes of payloads held in memory.
     bodies_max_bytes = 4096 * MIB, MIB, 1 << 50;
     /// Longest payload, in bytes.
     body_max_bytes = MIB, 1_024, 8 * MIB;
