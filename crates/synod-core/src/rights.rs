@@ -41,7 +41,7 @@ record! {
         role: Role,
         /// blake3 hash of its bearer token; left out if it has none.
         token: Option<Digest>,
-        /// What it is limited to: `machine:prefix`, `=machine:name`, or a prefix for every machine. Empty: no limit.
+        /// The names it may access: `machine:prefix`, `=machine:name`, or a prefix for every machine. Empty: no limit.
         prefixes: Vec<Box<str>>,
         /// The principal that enrolled it: revoking that one revokes this one, too. None if an admin granted it.
         by: Option<Box<str>>,

@@ -179,7 +179,8 @@ def test_a_key_is_released_although_the_program_has_cancelled_its_release(client
 
         async def block() -> None:
             async with task.hold("key"):
-                await asyncio.sleep(0.001)
+                # A program with a timer has its cancellations recorded.
+                asyncio.get_running_loop().call_later(600, int).cancel()
                 ends.set()
 
         await task.first(block(), ends.wait())

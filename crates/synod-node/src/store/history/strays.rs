@@ -115,7 +115,7 @@ mod tests {
             let strays = Strays { found: vec![(first + 1, short(&hash))], covered: Vec::new() };
             strays.append(dir.path(), first..first + 10).unwrap();
         }
-        assert_eq!(Strays::read(dir.path(), 25).gaps().first(), Some(&(26..u64::MAX)));
+        assert_eq!(Strays::read(dir.path(), 25).gaps(), std::slice::from_ref(&(26..u64::MAX)));
         let mut bytes = std::fs::read(dir.path().join(FILE)).unwrap();
         bytes[2 * RECORD] ^= 1;
         std::fs::write(dir.path().join(FILE), bytes).unwrap();
