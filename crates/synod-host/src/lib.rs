@@ -40,6 +40,7 @@ struct Process {
     id: u32,
     parent: u32,
     group: u32,
+    session: u32,
     /// It has ended, and its parent has not noticed yet.
     is_zombie: bool,
 }
@@ -69,6 +70,16 @@ pub fn descendants(of: u32) -> Vec<u32> {
     let parents: HashMap<u32, u32> = system::processes().iter().map(|it| (it.id, it.parent)).collect();
     let descends = |id: &u32| chain(*id, |id| parents.get(&id).copied()).contains(&of);
     parents.keys().copied().filter(descends).collect()
+}
+
+/// The process group of a process. It is 0 if its leader is the kernel, or outside of the container.
+pub fn group(of: u32) -> Option<u32> {
+    Some(system::process(of)?.group)
+}
+
+/// The session of a process. It can be 0, as a [`group`] can.
+pub fn session(of: u32) -> Option<u32> {
+    Some(system::process(of)?.session)
 }
 
 fn chain(own: u32, parent: impl Fn(u32) -> Option<u32>) -> Vec<u32> {

@@ -19,7 +19,8 @@ pub fn process(id: u32) -> Option<Process> {
     // The second field is a name in brackets, which can contain anything.
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace();
     let is_zombie = fields.next()? == "Z";
-    Some(Process { id, is_zombie, parent: fields.next()?.parse().ok()?, group: fields.next()?.parse().ok()? })
+    let mut number = || fields.next()?.parse().ok();
+    Some(Process { id, is_zombie, parent: number()?, group: number()?, session: number()? })
 }
 
 pub fn processes() -> Vec<Process> {

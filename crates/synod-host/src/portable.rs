@@ -32,6 +32,7 @@ fn row(process: &sysinfo::Process) -> Process {
         id,
         parent: process.parent().map_or(0, Pid::as_u32),
         group: group.map_or(0, |group| group.as_raw() as u32),
+        session: process.session_id().map_or(0, Pid::as_u32),
         // macOS tells no group of a process that has ended.
         is_zombie: process.status() == ProcessStatus::Zombie || group.is_none(),
     }

@@ -25,7 +25,8 @@ macro_rules! of_variant {
             fn a_process_has_a_parent_a_group_and_a_command_line() {
                 let mut child = waiting(0);
                 let (id, own) = (child.id(), std::process::id());
-                let expected = Process { id, parent: own, group: id, is_zombie: false };
+                let session = nix::unistd::getsid(None).unwrap().as_raw() as u32;
+                let expected = Process { id, parent: own, group: id, session, is_zombie: false };
                 assert_eq!(system::process(id), Some(expected));
                 assert!(system::processes().contains(&expected));
                 assert_eq!(system::process(own).unwrap().parent, parent_id());

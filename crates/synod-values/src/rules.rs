@@ -177,4 +177,10 @@ since! { V0_5:
     binds_voters,
     /// A message of a group whose lease was lost is delivered alone.
     isolates_lost_messages,
+    /// Messages that are unread or unfinished are not deleted in silence.
+    keeps_unread,
+    /// A person is asked about a ballot whose commands are refused.
+    asks_about_refused_ballots,
+    /// What a run says is stored as payloads, so that it can be erased.
+    erases_words,
 }

@@ -8,9 +8,9 @@
 //! The watchdog also holds a [`FileLock`], so a successor of this process starts only after the old programs have ended.
 
 use super::exit::Failure;
-use super::process::Reach;
+use super::process::{Reach, signal_all};
 use rustix::fs::{FlockOperation, flock};
-use rustix::process::{Pid, Signal, getpgid};
+use rustix::process::Signal;
 use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
@@ -80,14 +80,10 @@ impl Group {
 
     /// The same, also for what the program has started in other groups, except for the process `spared`.
     pub async fn end_with_descendants(self, grace: Duration, spared: Option<u32>) {
-        let all = self.program.id().map(descendants).unwrap_or_default();
-        let others =
-            all.into_iter().filter(|pid| Some(*pid) != spared).filter_map(|pid| Pid::from_raw(pid as i32));
-        let own = self.watchdog.id().and_then(|id| Pid::from_raw(id as i32));
-        let others: Vec<Reach> =
-            others.filter(|pid| getpgid(Some(*pid)).ok() != own).map(Reach::Program).collect();
+        let mut others = self.program.id().map(descendants).unwrap_or_default();
+        others.retain(|id| Some(*id) != spared && synod_host::group(*id) != self.watchdog.id());
         self.end(grace).await;
         // After the program, which ends them in order if it can.
-        others.iter().for_each(|other| other.send(Signal::TERM));
+        signal_all(&others, Signal::TERM);
     }
 }

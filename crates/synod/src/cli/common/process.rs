@@ -1,7 +1,7 @@
 //! Child processes, signals, and the name of this machine.
 
 use super::exit::Failure;
-use rustix::process::{Pid, Signal, getpgid, getsid, kill_process, kill_process_group};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::time::Duration;
@@ -44,9 +44,11 @@ impl Reach {
 
     /// The descendants that it leaves out. A daemon, which has begun a session of its own, is none.
     pub fn beyond(self) -> Vec<Reach> {
-        let all = synod_host::descendants(self.id()).into_iter().filter_map(|id| Pid::from_raw(id as i32));
-        let is_inside = |pid: Pid| matches!(self, Reach::Group(own) if getpgid(Some(pid)) == Ok(own));
-        all.filter(|pid| getsid(Some(*pid)) == getsid(None) && !is_inside(*pid)).map(Reach::Program).collect()
+        let is_daemon = |id: u32| synod_host::session(id) != synod_host::session(std::process::id());
+        let is_inside = |id: u32| matches!(self, Reach::Group(_)) && synod_host::group(id) == Some(self.id());
+        let all = synod_host::descendants(self.id()).into_iter();
+        let others = all.filter(|id| !is_daemon(*id) && !is_inside(*id));
+        others.filter_map(|id| Pid::from_raw(id as i32)).map(Reach::Program).collect()
     }
 
     /// Whether one of its processes has not ended.

@@ -40,7 +40,7 @@ fn waiting(own: &SuspendWait) -> (Vec<u32>, Vec<SuspendWait>) {
 
 /// The processes of the program, without these and the shells above them.
 fn besides(ids: &[u32]) -> Vec<u32> {
-    let program = rustix::process::getpgrp().as_raw_nonzero().get() as u32;
+    let Some(program) = synod_host::group(std::process::id()) else { return Vec::new() };
     let above: Vec<u32> = ids.iter().flat_map(|id| synod_host::ancestors(*id)).collect();
     synod_host::descendants(program)
         .into_iter()

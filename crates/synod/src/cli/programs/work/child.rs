@@ -7,7 +7,7 @@
 use crate::cli::common::process::{Reach, signal_all};
 use crate::cli::common::watchdog::{self, Watched};
 use crate::cli::programs::step::{Branches, LATE};
-use rustix::process::{Pid, Signal, getpgid, test_kill_process_group};
+use rustix::process::{Pid, Signal, test_kill_process_group};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
 use std::path::PathBuf;
@@ -152,9 +152,10 @@ impl Child {
 
     /// As [`Child::kill`], and sends SIGTERM to what its steps run in other groups, as `timeout` does.
     pub async fn kill_with_steps(&mut self, grace: Duration, steps: &Branches) {
-        let group = |id: u32| getpgid(Pid::from_raw(id as i32)).ok();
-        let of_step =
-            |(step, _)| synod_host::descendants(step).into_iter().filter(move |id| group(*id) != group(step));
+        let of_step = |(step, _)| {
+            let own = synod_host::group(step);
+            synod_host::descendants(step).into_iter().filter(move |id| synod_host::group(*id) != own)
+        };
         let others: Vec<u32> = steps.list(true).into_iter().flat_map(of_step).collect();
         // The steps end first, or they would record this as a failure.
         self.kill(grace).await;
