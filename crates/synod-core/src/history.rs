@@ -23,6 +23,7 @@ pub use needed::{Needed, Use};
 
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{Detached, Entry, Envelope, Payload};
+use crate::erasable::{self, StandIn};
 pub use crate::fold::succession::Succession;
 use crate::ids::Millis;
 use crate::json::{Hole, NoBodies, Render};
@@ -30,6 +31,7 @@ use crate::machines::{blob, space};
 use crate::parts::PartId;
 use crate::record::Field;
 use crate::registry::{Command, Machines};
+use std::borrow::Cow;
 
 /// One request as recorded in the log, decoded once for all its payloads.
 #[derive(Debug)]
@@ -122,6 +124,17 @@ impl<'e> Recorded<'e> {
     /// One payload; `None` if it does not exist.
     pub fn payload(&self, ordinal: u32) -> Option<Detached<'e>> {
         self.from.payload(ordinal as usize).ok()
+    }
+
+    /// What people see for a stand-in that names this request.
+    pub fn text(&self, stand_in: &StandIn) -> Cow<'e, str> {
+        let found = self.declared().into_iter().find(|it| it.is_text && stand_in.is_for(&it.payload));
+        erasable::shown(found.map(|it| it.payload.bytes))
+    }
+
+    /// Whether it has a question, a reason or a warning that is no payload, as requests of earlier releases do.
+    pub fn has_plain_text(&self) -> bool {
+        declared::has_plain_text(self.from)
     }
 
     /// Its payloads with their places in its commands.

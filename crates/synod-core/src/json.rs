@@ -13,7 +13,7 @@ mod words;
 
 pub(crate) use decode::payload;
 pub use decode::{Bodies, Hole, NoBodies, Render, fill, key, number};
-pub use encode::{Encoder, check, encode};
+pub use encode::{Encoder, check, encode, encode_plain};
 pub use sift::sift;
 pub use synod_values::json::{
     Allowance, Object, Shape, exact, exact_text, is_payload, items, outline, paired, portable, pretty, read,

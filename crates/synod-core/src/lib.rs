@@ -13,7 +13,7 @@
 //! The modules form layers, and import only from those above them in this list:
 //!
 //! - values, which the crate `synod-values` has and this one re-exports: [`ids`], [`codec`], [`mod@record`], [`entry`], [`refusal`], [`rules`] and others.
-//! - what a machine is made of: [`spec`] declares its verbs, [`tables!`] its state, [`mod@machine`] its hooks; also [`rights`], [`settings`], [`effects`] and [`deferred`].
+//! - what a machine is made of: [`spec`] declares its verbs, [`tables!`] its state, [`mod@machine`] its hooks; also [`rights`], [`settings`], [`effects`], [`erasable`] and [`deferred`].
 //! - [`machines`]: one module for each coordination pattern.
 //! - [`registry`] joins them; [`catalogue`] finds their specs, and [`json`] converts by them.
 //! - [`fold`] applies entries; [`history`] reads payloads that state only refers to; [`checkpoint`] stores a fold.
@@ -35,6 +35,7 @@ pub mod deferred;
 pub mod effects;
 pub mod effort;
 pub mod endpoint;
+pub mod erasable;
 pub mod fold;
 mod halt;
 pub mod history;

@@ -122,6 +122,20 @@ fn the_pause_and_the_budget_of_an_agent_bind_the_names_that_it_creates() {
 }
 
 #[test]
+fn the_names_of_an_agent_share_its_default_budget_and_those_of_a_shared_token_do_not() {
+    let mut world = World::new();
+    assert!(enroll(&mut world, OWNER, "ann"));
+    world.grant("team");
+    world.send(own(OWNER), "fleet.budget", json!({"of": "agent", "tokens": 10}));
+    for (principal, refusal) in [("ann", Some(Code::Held)), ("team", None)] {
+        let names = [1, 2].map(|nth| format!("{principal}{nth}"));
+        let [first, second] = [0, 1].map(|nth| Who { principal, ..Who::agent(&names[nth]) });
+        world.send(first, "fleet.spend", json!({"usage": {"tokens": 10}}));
+        assert_eq!(code(&mut world, second, "queue.claim", json!({"queue": "q"})), refusal, "{principal}");
+    }
+}
+
+#[test]
 fn only_the_credential_of_a_voter_casts_its_vote() {
     let mut world = World::new();
     assert!(enroll(&mut world, OWNER, "ann") && enroll(&mut world, OWNER, "eve"));

@@ -16,6 +16,7 @@ mod corpus;
 mod deferred;
 mod docs;
 mod elections;
+mod erasable;
 mod golden;
 mod grace;
 mod guards;

@@ -1,9 +1,11 @@
 //! Texts and documents keep a blob for as long as they name it.
 
 use crate::common::play::games;
-use crate::common::{OWNER, World};
+use crate::common::{OWNER, Who, World};
 use proptest::prelude::*;
 use serde_json::json;
+use synod_core::refusal::Reason;
+use synod_core::rules::Rules;
 
 fn with_blob() -> (World, String) {
     let mut world = World::new();
@@ -65,4 +67,30 @@ fn a_document_keeps_a_blob_until_its_value_is_gone() {
         world.run_as(OWNER, verb, fields);
         assert!(!is_there_later(&mut world, &blob), "{verb}");
     }
+}
+
+#[test]
+fn after_an_upgrade_older_names_keep_their_blobs() {
+    for (verb, field, mut fields) in [
+        ("text.write", "content", json!({"text": "t"})),
+        ("doc.write", "value", json!({"doc": "d", "key": "k"})),
+    ] {
+        let mut world = World::under(Rules::V0_3);
+        fields[field] = world.run_as(OWNER, "blob.put", json!({"content": "chart"}))["blob"].take();
+        world.run_as(OWNER, "doc.create", json!({"doc": "d"}));
+        world.run_as(OWNER, verb, &fields);
+        world.rules = Rules::NEWEST;
+        assert!(is_there_later(&mut world, fields[field].as_str().unwrap()), "{verb}");
+    }
+}
+
+#[test]
+fn deleting_a_blob_can_need_a_yes() {
+    let (mut world, blob) = with_blob();
+    world.grant("wren");
+    world.run_as(OWNER, "fleet.protect", json!({"command": "blob.delete"}));
+    let wren = Who { principal: "wren", ..Who::agent("wren") };
+    let refusal = world.call(wren, "blob.delete", json!({"blob": blob})).unwrap_err();
+    assert_eq!(refusal.reason, Some(Reason::AwaitsApproval), "{refusal}");
+    assert!(world.query("blob.show", json!({"blob": blob})).is_ok());
 }

@@ -96,7 +96,7 @@ impl Call {
 
 fn request(from: &mut Reader<'_>) -> Result<Request, Malformed> {
     let (bytes, payloads, payload_count) = <(&[u8], &[u8], u32)>::get(from)?;
-    Ok(Request { bytes: bytes.to_vec(), payloads: payloads.to_vec(), payload_count })
+    Ok(Request { bytes: bytes.to_vec(), payloads: payloads.to_vec(), payload_count, ..Request::default() })
 }
 
 /// The call that an answer is signed for.

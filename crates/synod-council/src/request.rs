@@ -56,7 +56,7 @@ pub fn query(query: &str, fields: &str) -> Result<Vec<u8>, Refusal> {
 fn append(mut request: Request, name: &str, fields: &str) -> Result<Request, Refusal> {
     let spec = name.split_once('.').and_then(|(machine, verb)| catalogue::find(machine, verb));
     let spec = spec.ok_or_else(|| invalid(format!("no command `{name}`; name it like `space.set`")))?;
-    json::encode(spec, fields, &mut request, &mut |_| crate::random())?;
+    json::encode_plain(spec, fields, &mut request, &mut |_| crate::random())?;
     Ok(request)
 }
 
@@ -212,7 +212,7 @@ fn reencode(
     let (mut fields, mut again) = (String::new(), Request::new(envelope));
     Render::new(&NoBodies).object_from(spec.fields, from, &mut fields).map_err(malformed)?;
     let salt = |ordinal: u32| from.payload(ordinal as usize).ok()?.salt.try_into().ok();
-    json::encode(spec, &fields, &mut again, &mut |ordinal| salt(ordinal).unwrap_or_default())?;
+    json::encode_plain(spec, &fields, &mut again, &mut |ordinal| salt(ordinal).unwrap_or_default())?;
     Ok((spec, fields, again))
 }
 

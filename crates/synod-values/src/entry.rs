@@ -178,6 +178,8 @@ pub struct Request {
     pub payloads: Vec<u8>,
     /// The number of payloads.
     pub payload_count: u32,
+    /// The ordinals of those that are texts of fields, which have limits of their own.
+    pub texts: Vec<u32>,
 }
 
 impl Request {
@@ -217,14 +219,16 @@ impl Request {
         true
     }
 
-    /// The length of the longest payload in bytes.
+    /// The length in bytes of the longest payload that is no text of a field.
     pub fn payload_longest(&self) -> u64 {
         let mut from = Reader::new(&self.payloads);
         let next = || {
             from.take(17).ok()?;
             from.bytes().ok()
         };
-        std::iter::from_fn(next).map(|bytes| bytes.len() as u64).max().unwrap_or(0)
+        let others =
+            (0..).zip(std::iter::from_fn(next)).filter(|it| self.texts.binary_search(&it.0).is_err());
+        others.map(|(_, bytes)| bytes.len() as u64).max().unwrap_or(0)
     }
 
     /// The approximate size in bytes within an entry, for batching.

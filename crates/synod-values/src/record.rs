@@ -66,6 +66,8 @@ pub struct Field {
     pub optional: bool,
     /// Whether it has no bit in the mask, because it is a [`Late`](crate::codec::Late) one.
     pub late: bool,
+    /// Whether its texts are stored as payloads, so that they can be erased.
+    pub is_erasable: bool,
     /// The range of a number, of a text's length in bytes, or of a list's length; `None` if only the type's own limit applies.
     pub range: Option<(u64, u64)>,
 }
@@ -151,6 +153,8 @@ impl Mask {
 pub trait Typed {
     /// The kind of a field of this type.
     const KIND: Kind;
+    /// See [`Field::is_erasable`].
+    const IS_ERASABLE: bool = false;
 }
 
 macro_rules! typed {
@@ -192,6 +196,7 @@ impl<A: Typed, B: Typed> Typed for (A, B) {
             kind: A::KIND,
             optional: false,
             late: false,
+            is_erasable: false,
             range: None,
         },
         Field {
@@ -200,18 +205,21 @@ impl<A: Typed, B: Typed> Typed for (A, B) {
             kind: B::KIND,
             optional: false,
             late: false,
+            is_erasable: false,
             range: None,
         },
     ]);
 }
 impl<T: Typed> Typed for Option<T> {
     const KIND: Kind = T::KIND;
+    const IS_ERASABLE: bool = T::IS_ERASABLE;
 }
 impl<T: Typed> Typed for Box<T> {
     const KIND: Kind = T::KIND;
 }
 impl<T: Typed> Typed for Vec<T> {
     const KIND: Kind = Kind::List(&T::KIND);
+    const IS_ERASABLE: bool = T::IS_ERASABLE;
 }
 
 /// A struct with a static list of its fields.
@@ -428,6 +436,7 @@ macro_rules! record {
                     kind: <$ty as $crate::record::Typed>::KIND,
                     optional: <$ty as $crate::codec::Wire<$flt>>::OPTIONAL || <$ty as $crate::codec::Wire<$flt>>::LATE,
                     late: <$ty as $crate::codec::Wire<$flt>>::LATE,
+                    is_erasable: <$ty as $crate::record::Typed>::IS_ERASABLE,
                     range: { #[allow(unused_mut, unused_assignments)] let mut range = None; $(range = Some($crate::record::bounds($range));)? range },
                 },)*
             ];

@@ -181,6 +181,10 @@ since! { V0_5:
     keeps_unread,
     /// A person is asked about a ballot whose commands are refused.
     asks_about_refused_ballots,
-    /// What a run says is stored as payloads, so that it can be erased.
-    erases_words,
+    /// The questions, reasons and warnings of tasks may be payloads.
+    has_erasable_texts,
+    /// Storing a blob again replaces its erased parts.
+    replaces_erased_blobs,
+    /// Texts and documents also keep the blobs that they named before release 0.4, and deleting or unpinning a blob can be protected.
+    guards_blobs,
 }

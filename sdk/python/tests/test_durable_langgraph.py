@@ -19,6 +19,8 @@ from langgraph.func import task as subtask
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode, ToolRuntime, tools_condition
 from langgraph.types import Command, interrupt
+from test_erased_runs import REDACT
+from test_erased_runs import run as command
 from workers import stops, working
 
 from synod import AsyncTask, Client, FatalError, Task
@@ -229,6 +231,14 @@ def test_tasks_continue_the_thread_of_a_conversation(client: Client) -> None:
     assert [play(client, logging(graph, config))[1].result for _ in range(2)] == [[0], [0, 1]]
     assert graph.invoke({"log": []}, config)["log"] == [0, 1, 2]
     assert len(list(graph.get_state_history(config))) == len(list(graph.checkpointer.list(None))) == 9
+
+
+def test_an_erased_turn_leaves_its_thread_with_all_that_builds_on_it(client: Client) -> None:
+    graph = parallel(turn=lambda state: {"log": [len(state["log"])]}).compile(Checkpointer(client))
+    config = {"configurable": {"thread_id": "chat"}}
+    turns = [play(client, logging(graph, config))[1] for _ in range(3)]
+    command(client, *REDACT, "--task", turns[1].task).check_returncode()
+    assert graph.invoke({"log": []}, config)["log"] == [0, 1]
 
 
 def test_a_node_without_steps_runs_once(client: Client) -> None:

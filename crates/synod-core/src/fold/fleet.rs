@@ -27,6 +27,15 @@ impl Fold {
             self.confine_tokens();
             self.commit();
         }
+        if !before.has_erasable_texts() && rules.has_erasable_texts() && self.about.is_some() {
+            let (first, newest) = (self.index.next(), Serial(self.serial()));
+            self.machines.with_queue(|queues| queues.note_erasable_from(first, newest));
+            self.commit();
+        }
+        if !before.guards_blobs() && rules.guards_blobs() {
+            self.machines.note_named_blobs();
+            self.commit();
+        }
         let narrows = !before.budgets_by_counter() && rules.budgets_by_counter();
         if narrows || !before.admits_calls() && rules.admits_calls() {
             let moment = Timestamp { index: self.index.next(), time: self.time };
@@ -97,10 +106,12 @@ impl Fold {
         distinct([agent].into_iter().chain(above).chain(credentials).collect())
     }
 
-    /// Those of them that pay. The name of a token that many agents share has no account, so each of them has the budget of an agent.
+    /// Those of them that pay. The name of a token that many agents share is no agent, so each of them has the budget of one.
     pub(super) fn paying<'s>(&'s self, agent: &'s str, line: &'s [Box<str>]) -> Vec<(Of, &'s str)> {
         let creators = self.with_creators(agent, line).into_iter();
-        let others = creators.filter(|name| *name != agent && self.machines.fleet.has_account(name));
+        let is_agent =
+            |name: &str| self.machines.agent.is_named(name) || self.machines.fleet.has_account(name);
+        let others = creators.filter(|name| *name != agent && is_agent(name));
         [agent].into_iter().chain(others).map(|name| (Of::Agent, name)).collect()
     }
 

@@ -177,6 +177,13 @@ impl Fold {
                 Some(_) => Way::Go(Some(fresh), Some(ticket)),
                 None => Way::Go(Some(fresh), None),
             },
+            // An earlier release has stored the reason in other bytes, and a second cancel changes nothing.
+            Known::Conflict(index)
+                if matches!(&decoded.command, Command::Queue(queue::Command::Cancel(it)) if it.reason.is_some())
+                    && self.machines.queue.has_plain_texts(index) =>
+            {
+                Way::Go(None, None)
+            }
             Known::Conflict(index) => {
                 self.refuse(refusal::conflict(format!(
                     "this request key was used for another command at index {index}; use a new key for a new command"

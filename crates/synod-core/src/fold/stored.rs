@@ -4,6 +4,7 @@ use super::Fold;
 use crate::catalogue;
 use crate::codec::{Malformed, Reader};
 use crate::entry::Payload;
+use crate::erasable::StandIn;
 use crate::history::declared;
 use crate::ids::{Index, Serial};
 use crate::json::{Bodies, NoBodies, Render};
@@ -15,6 +16,7 @@ use crate::registry::Command;
 use crate::spec::Spec;
 use crate::tables::Body;
 use crate::told::{Known, PayloadAlias};
+use std::borrow::Cow;
 
 /// The bodies of one machine, for showing its replies.
 impl Bodies for (&Fold, u8) {
@@ -24,8 +26,18 @@ impl Bodies for (&Fold, u8) {
     fn lent(&self, index: Index, ordinal: u32) -> Option<&PayloadAlias> {
         self.0.lent(index, ordinal)
     }
+    fn text(&self, stand_in: &StandIn) -> Option<Cow<'_, str>> {
+        Some(self.0.machines.queue.text(stand_in))
+    }
     fn of(&self, machine: u8) -> Box<dyn Bodies + '_> {
         Box::new((self.0, machine))
+    }
+}
+
+impl Fold {
+    /// A refusal as people see it.
+    pub fn spelled(&self, refusal: Refusal) -> Refusal {
+        Refusal { text: self.machines.queue.spelled(&refusal.text).into_owned().into(), ..refusal }
     }
 }
 

@@ -4,6 +4,7 @@ use crate::catalogue;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::content::Piece;
 use crate::entry::{Payload, Value};
+use crate::erasable::Erasable;
 use crate::ids::Serial;
 use crate::machines::space::Commands;
 use crate::record::{Field, Kind, Stored};
@@ -24,19 +25,31 @@ pub struct Declared<'a> {
     pub item: Option<(&'static str, usize)>,
     /// The field `task` of the nearest record around it that has one.
     pub task: Option<Serial>,
+    /// Whether it is an [erasable text](crate::erasable).
+    pub is_text: bool,
 }
 
 /// The payloads of a command: machine tag, verb tag and record.
-pub(crate) fn declared(mut from: Reader<'_>) -> Result<Vec<Declared<'_>>, Malformed> {
+pub(crate) fn declared(from: Reader<'_>) -> Result<Vec<Declared<'_>>, Malformed> {
+    walk(from).map(|walk| walk.found)
+}
+
+/// Whether a command has an erasable text inside of itself, where it cannot be erased.
+pub(super) fn has_plain_text(from: Reader<'_>) -> bool {
+    walk(from).is_ok_and(|walk| walk.has_plain_text)
+}
+
+fn walk(mut from: Reader<'_>) -> Result<Walk<'_>, Malformed> {
     let spec = catalogue::command(from.byte()?, from.byte()?).ok_or(Malformed("verb"))?;
-    let mut walk = Walk { spec, found: Vec::new() };
+    let mut walk = Walk { spec, found: Vec::new(), has_plain_text: false };
     walk.record(spec.fields, &mut from)?;
-    Ok(walk.found)
+    Ok(walk)
 }
 
 struct Walk<'a> {
     spec: &'static Spec,
     found: Vec<Declared<'a>>,
+    has_plain_text: bool,
 }
 
 impl<'a> Walk<'a> {
@@ -45,16 +58,20 @@ impl<'a> Walk<'a> {
         Field::walk(fields, from, |field, present, from| match (field.kind, present) {
             (Kind::Bool, _) | (_, false) => Ok(()),
             (Kind::Number, _) if field.name == "task" => Serial::get(from).map(|own| task = Some(own)),
-            (kind, _) => self.value(field.name, kind, from),
+            (kind, _) => self.value(field, kind, from),
         })?;
         self.found[first..].iter_mut().for_each(|found| found.task = found.task.or(task));
         Ok(())
     }
 
-    fn value(&mut self, name: &'static str, kind: Kind, from: &mut Reader<'a>) -> Result<(), Malformed> {
+    fn value(&mut self, field: &Field, kind: Kind, from: &mut Reader<'a>) -> Result<(), Malformed> {
         match kind {
             Kind::Bool | Kind::Choice(_) => drop(from.byte()?),
             Kind::Number | Kind::Integer | Kind::Body => drop(from.varint()?),
+            Kind::Text if field.is_erasable => match Erasable::get(from)? {
+                Erasable::Plain(text) => self.has_plain_text |= !text.is_empty(),
+                Erasable::Detached(reference) => self.add(reference.payload, true),
+            },
             Kind::Text | Kind::Json | Kind::Bytes | Kind::Replies => drop(from.bytes()?),
             Kind::Array(len) => drop(from.take(len)?),
             Kind::Held => drop(Stored::get(from)?),
@@ -62,22 +79,24 @@ impl<'a> Walk<'a> {
             Kind::List(of) => {
                 for nth in 0..from.count()? {
                     let first = self.found.len();
-                    self.value(name, *of, from)?;
-                    self.found[first..].iter_mut().for_each(|found| found.item = Some((name, nth)));
+                    self.value(field, *of, from)?;
+                    self.found[first..].iter_mut().for_each(|found| found.item = Some((field.name, nth)));
                 }
             }
             Kind::Record(fields) => self.record(fields, from)?,
-            Kind::Payload => self.add(Payload::get(from)?),
-            Kind::Piece => self.add(Piece::get(from)?.payload),
+            Kind::Payload => self.add(Payload::get(from)?, false),
+            Kind::Piece => self.add(Piece::get(from)?.payload, false),
             Kind::Value => {
                 if let Value::Payload(payload) = Value::get(from)? {
-                    self.add(payload);
+                    self.add(payload, false);
                 }
             }
             Kind::Commands => {
                 let is_txn = self.spec.machine_tag == 0;
                 for (command, record) in Commands::get(from)?.each()?.into_iter().enumerate() {
-                    self.found.extend(declared(record)?.into_iter().map(|inner| match is_txn {
+                    let Walk { found, has_plain_text, .. } = walk(record)?;
+                    self.has_plain_text |= has_plain_text;
+                    self.found.extend(found.into_iter().map(|inner| match is_txn {
                         true => Declared { command, ..inner },
                         false => Declared { is_deferred: true, ..inner },
                     }));
@@ -87,7 +106,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    fn add(&mut self, payload: Payload<'a>) {
+    fn add(&mut self, payload: Payload<'a>, is_text: bool) {
         self.found.push(Declared {
             payload,
             spec: self.spec,
@@ -95,6 +114,7 @@ impl<'a> Walk<'a> {
             is_deferred: false,
             item: None,
             task: None,
+            is_text,
         });
     }
 }

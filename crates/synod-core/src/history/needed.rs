@@ -55,7 +55,10 @@ impl Needed<'_> {
         {
             return if self.machines.keeps(index, command, ordinal) { Use::Referred } else { Use::Dead };
         }
-        let Some(declared) = declared.filter(|it| !it.is_deferred) else { return Use::History };
+        // Events quote texts for as long as the history is kept.
+        let Some(declared) = declared.filter(|it| !it.is_deferred && !it.is_text) else {
+            return Use::History;
+        };
         if self.retains_bodies || declared.spec.machine_tag != Queues::TAG {
             return Use::History;
         }

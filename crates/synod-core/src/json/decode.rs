@@ -4,6 +4,7 @@ use super::paired;
 use crate::catalogue;
 use crate::codec::{Malformed, Reader, Wire};
 use crate::entry::{JSON, Payload, RAW};
+use crate::erasable::{self, Erasable, NO_ORDINAL, StandIn};
 use crate::hex::hex;
 use crate::ids::{Index, Millis, Serial};
 use crate::reasons;
@@ -12,6 +13,7 @@ use crate::tables::{Body, BodyView, Storage};
 use crate::told::PayloadAlias;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::fmt::Write;
 use std::ops::Range;
@@ -22,6 +24,10 @@ pub trait Bodies {
     fn body(&self, key: Serial) -> Option<&Body>;
     /// The payload behind an alias that a deferred transaction made.
     fn lent(&self, _index: Index, _ordinal: u32) -> Option<&PayloadAlias> {
+        None
+    }
+    /// The text for a stand-in; `None` leaves the stand-in.
+    fn text(&self, _stand_in: &StandIn) -> Option<Cow<'_, str>> {
         None
     }
     /// The bodies of another machine, for the replies in a transaction.
@@ -218,7 +224,7 @@ impl<'b> Render<'b> {
             },
             (Kind::Text, true) if matches!(field.name, "reason" | "why") => {
                 key(field.name, out);
-                text(&reasons::shown(from.text()?), out);
+                self.text(&reasons::shown(&Erasable::get(from)?.shown()), out);
             }
             (kind, true) => {
                 self.grants.set(self.grants.get() || matches!(field.name, "fence" | "term"));
@@ -229,9 +235,19 @@ impl<'b> Render<'b> {
         Ok(true)
     }
 
+    fn text(&self, stored: &str, out: &mut String) {
+        match stored.is_ascii() {
+            true => text(stored, out),
+            false => text(&erasable::spell(stored, |stand_in| self.bodies.text(stand_in)), out),
+        }
+    }
+
     fn body(&self, name: &'static str, body: &BodyView<'_>, out: &mut String) {
         let (&BodyView { index, ordinal, media, .. }, start) = (body, out.len());
-        if body.storage != Storage::Log {
+        if let Some(Ok(json)) = body.bytes.filter(|_| ordinal == NO_ORDINAL).map(str::from_utf8) {
+            let json = erasable::spell_json(json, |stand_in| self.bodies.text(stand_in));
+            return payload(name, media, Some(json.as_bytes()), out);
+        } else if body.storage != Storage::Log {
             return payload(name, media, body.bytes, out);
         }
         write!(out, "\"{name}_at\":\"{index}.{ordinal}\"").expect("writing to a string");
@@ -252,7 +268,7 @@ impl<'b> Render<'b> {
             Kind::Bool => out.push_str("true"),
             Kind::Number => number(from.varint()?, out),
             Kind::Integer => number(i64::get(from)?, out),
-            Kind::Text => text(from.text()?, out),
+            Kind::Text => self.text(&Erasable::get(from)?.shown(), out),
             Kind::Json => out.push_str(from.text()?),
             Kind::Bytes => out.extend(["\"", &hex(from.bytes()?), "\""]),
             Kind::Array(len) => out.extend(["\"", &hex(from.take(len)?), "\""]),

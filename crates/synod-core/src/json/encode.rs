@@ -5,6 +5,7 @@ use crate::catalogue;
 use crate::codec::{Wire, put_bytes, put_varint};
 use crate::content;
 use crate::entry::{JSON, RAW, Request};
+use crate::erasable::Erasable;
 use crate::hex::unhex;
 use crate::ids::NUMBER_MAX;
 use crate::record::{Field, Kind};
@@ -26,6 +27,8 @@ const ITEMS_MAX: u64 = 1 << 18;
 pub struct Encoder<'r> {
     request: &'r mut Request,
     salt: &'r mut dyn FnMut(u32) -> [u8; 16],
+    /// Whether erasable texts become payloads.
+    detaches: bool,
 }
 
 /// Appends the command of `spec`, with the fields in the JSON object `text`, to `request`.
@@ -38,14 +41,22 @@ pub fn encode(
     request: &mut Request,
     salt: &mut dyn FnMut(u32) -> [u8; 16],
 ) -> Result<(), Refusal> {
-    let object = object(text, "the body")?;
-    request.bytes.extend_from_slice(&[spec.machine_tag, spec.tag]);
-    Encoder { request, salt }.record(spec.fields, &object, &format_args!("{}.{}", spec.machine, spec.verb))
+    Encoder { request, salt, detaches: true }.command(spec, text)
+}
+
+/// The same with all [erasable texts](crate::erasable) inside of the command, for a log that nothing is erased from.
+pub fn encode_plain(
+    spec: &Spec,
+    text: &str,
+    request: &mut Request,
+    salt: &mut dyn FnMut(u32) -> [u8; 16],
+) -> Result<(), Refusal> {
+    Encoder { request, salt, detaches: false }.command(spec, text)
 }
 
 /// Checks a JSON object against the fields of a record, as [`encode`] would. `of` names it in the refusal.
 pub fn check(fields: &[Field], text: &str, of: &str) -> Result<(), Refusal> {
-    Encoder { request: &mut Request::default(), salt: &mut |_| [0; 16] }.record(
+    Encoder { request: &mut Request::default(), salt: &mut |_| [0; 16], detaches: false }.record(
         fields,
         &object(text, of)?,
         &of,
@@ -61,6 +72,12 @@ fn with_exact_cost(bid: &Object<'_>, cost: &str) -> Result<String, Refusal> {
 }
 
 impl Encoder<'_> {
+    fn command(&mut self, spec: &Spec, text: &str) -> Result<(), Refusal> {
+        let object = object(text, "the body")?;
+        self.request.bytes.extend_from_slice(&[spec.machine_tag, spec.tag]);
+        self.record(spec.fields, &object, &format_args!("{}.{}", spec.machine, spec.verb))
+    }
+
     fn record(&mut self, fields: &[Field], object: &Object<'_>, of: &dyn Display) -> Result<(), Refusal> {
         if fields.last().is_some_and(|last| last.name == "exact_cost")
             && let Some(cost) = object.get("cost").map(RawValue::get).filter(|cost| cost.contains('.'))
@@ -160,7 +177,7 @@ impl Encoder<'_> {
             Kind::Text => {
                 let Text(text) = parse(field, raw, "text")?;
                 within(field, text.len() as u64, text.len(), " bytes")?;
-                put_bytes(&mut self.request.bytes, text.as_bytes());
+                self.text(field, &text);
             }
             Kind::Bytes => {
                 let bytes = self.hex(field, raw)?;
@@ -230,6 +247,15 @@ impl Encoder<'_> {
             }
         }
         Ok(())
+    }
+
+    fn text(&mut self, field: &Field, text: &str) {
+        if field.is_erasable && self.detaches && !text.is_empty() {
+            let quoted = crate::machines::queue::quoted(field.name, text);
+            Erasable::write(text, quoted, (self.salt)(self.request.payload_count), self.request);
+        } else {
+            put_bytes(&mut self.request.bytes, text.as_bytes());
+        }
     }
 
     fn payload(&mut self, field: &Field, media: u8, bytes: &[u8]) -> Result<(), Refusal> {

@@ -297,6 +297,14 @@ impl Blobs {
         self.tables.mentions.get(serial).copied().unwrap_or(0) + named.copied().unwrap_or(0)
     }
 
+    /// Whether a blob exists, and nothing but so many bodies keeps it.
+    pub fn is_kept_by(&self, hash: &Digest, bodies: u64) -> bool {
+        let serial = self.tables.hashes.get(hash).copied();
+        serial.is_some_and(|it| {
+            self.mentions(it) <= bodies && self.tables.rows.get(it).is_some_and(|row| !row.pinned)
+        })
+    }
+
     fn lapsed(&self, serial: Serial, now: Millis) -> bool {
         self.tables.timers.get(serial).is_some_and(|at| at <= now)
     }

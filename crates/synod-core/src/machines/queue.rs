@@ -55,6 +55,7 @@ mod wake;
 mod why;
 
 pub use labels::is_replaced;
+pub(crate) use run::quoted;
 pub use share::Load;
 pub use vocabulary::Queues as ListQueues;
 pub use vocabulary::*;
@@ -327,6 +328,19 @@ tables! {
         key_bases: Table<[u8; 16]>,
         /// How many equal children there were, by parent, its restarts, and a hash of their content.
         spawns: Map<(Serial, (u32, u64)), u64>,
+    } later {
+        /// Questions, reasons and warnings, each under a number of its own.
+        texts: Bodies,
+        /// The newest of these numbers.
+        text_count: Cell<u64>,
+        /// The texts by task and digest.
+        text_rows: Map<(Serial, [u8; 8]), run::TextRow>,
+        /// How many texts a task quoted when it last forgot the others.
+        texts_quoted: Table<u32>,
+        /// The first index after the upgrade to such texts; 0 if the space has always had them.
+        erasable_from: Cell<u64>,
+        /// The newest serial before that upgrade.
+        erasable_above: Cell<u64>,
     }
 }
 

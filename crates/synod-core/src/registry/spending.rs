@@ -113,6 +113,14 @@ impl Machines {
         act(&mut self.queue)
     }
 
+    /// After an upgrade: lets all texts and documents keep the blobs that they name.
+    pub(crate) fn note_named_blobs(&mut self) {
+        use crate::machines::{doc::Docs, text::Texts};
+        self.concerned |= 1 << Texts::TAG | 1 << Docs::TAG;
+        self.text.note_all_blobs();
+        self.doc.note_all_blobs();
+    }
+
     /// Changes the limits of the fleet outside of their commands.
     pub(crate) fn with_fleet<T>(&mut self, act: impl FnOnce(&mut fleet::Fleet) -> T) -> T {
         self.concerned |= 1 << fleet::Fleet::TAG;

@@ -45,6 +45,11 @@ impl Mentions {
         }
     }
 
+    /// The mentions of all payloads of a list.
+    pub fn under(&self, list: Serial) -> impl Iterator<Item = &Digest> {
+        self.rows.range((list, 0)..=(list, u64::MAX)).flat_map(|(_, blobs)| blobs)
+    }
+
     /// The number of payloads with mentions.
     pub fn len(&self) -> usize {
         self.rows.len()

@@ -15,10 +15,11 @@ use synod_core::catalogue::{self, Spec};
 use synod_core::codec::{Reader, Wire};
 use synod_core::effects::{Item, items};
 use synod_core::entry::{Entry, Envelope, Guard, Header, JSON, Request, compose};
+use synod_core::erasable::{StandIn, spell_json};
 use synod_core::fold::{Applied, FOLD_VERSION, Fold, Stop};
 use synod_core::history::Recorded;
 use synod_core::ids::{Epoch, Index, Millis};
-use synod_core::json::{Hole, NoBodies, Render, encode, fill};
+use synod_core::json::{Hole, NoBodies, Render, encode, encode_plain, fill};
 use synod_core::machines::{Query, space};
 use synod_core::refusal::{Code, Refusal};
 use synod_core::rules::Rules;
@@ -287,7 +288,9 @@ impl World {
                 }
                 Item::Event(machine, tag, record) => {
                     let (name, json) = event(machine, tag, record);
-                    writeln!(out, "  {name} {json}")
+                    let text =
+                        |it: &StandIn| Some(self.recorded(it.index, |own| own.text(it).into_owned()).into());
+                    writeln!(out, "  {name} {}", spell_json(&json, text))
                 }
             }
             .expect("writing to a string");
@@ -297,7 +300,7 @@ impl World {
 
     /// A refusal with all its details.
     pub fn refusal(&self, refusal: &Refusal) -> String {
-        let mut out = refusal.to_string();
+        let mut out = self.fold.spelled(refusal.clone()).to_string();
         let mut more = |name: &str, value: Option<String>| {
             if let Some(value) = value {
                 write!(out, " [{name} {value}]").expect("writing to a string");
@@ -398,6 +401,14 @@ pub fn request(who: Who<'_>, name: &str, json: impl Display) -> Result<Request, 
     let mut request = Request::new(&who.envelope());
     encode(spec(name), &json.to_string(), &mut request, &mut |n| [n as u8; 16])?;
     Ok(request)
+}
+
+/// A request as an earlier release wrote it, with all texts inside of the command.
+pub fn plain_request(who: Who<'_>, name: &str, json: impl Display) -> Request {
+    let mut request = Request::new(&who.envelope());
+    encode_plain(spec(name), &json.to_string(), &mut request, &mut |n| [n as u8; 16])
+        .expect("a valid command");
+    request
 }
 
 /// A command of the node itself.

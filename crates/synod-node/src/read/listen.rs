@@ -141,7 +141,7 @@ impl Listener {
 
     /// Queues the events of a frame that come after the cursor and that the principal may read. The cursor skips the others.
     fn take(&mut self, frame: &Frame) -> Result<(), Silence> {
-        let events = frame.events().map_err(|malformed| {
+        let mut events = frame.events().map_err(|malformed| {
             Silence::Fault(Fault::Unavailable(format!(
                 "the event log is damaged at index {}: {malformed}",
                 frame.first()
@@ -150,9 +150,13 @@ impl Listener {
         self.handle.valid_until().map_err(Silence::Fault)?;
         let rights = self.handle.shared.rights();
         let after = self.cursor;
-        self.ready.extend(events.into_iter().filter(|event| {
+        events.retain(|event| {
             event.cursor > after && rights.may_hear(&self.principal, event.machine, || name_in(event))
-        }));
+        });
+        for event in &mut events {
+            self.handle.shared.files.history.spell(&mut event.data).map_err(Silence::Fault)?;
+        }
+        self.ready.extend(events);
         if self.ready.is_empty() {
             self.cursor = self.cursor.max(Cursor { index: frame.last(), n: u64::MAX });
         }

@@ -53,6 +53,7 @@ impl Handle {
                 range.contains(&event.cursor.index)
                     && rights.may_hear(principal, event.machine, || name_in(event))
             });
+            events.iter_mut().try_for_each(|event| self.shared.files.history.spell(&mut event.data))?;
             if is_newest_first {
                 events.reverse();
             }

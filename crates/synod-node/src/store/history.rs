@@ -31,11 +31,13 @@ use crate::store::logs::Logs;
 use crate::support::mutex::locked;
 use reader::Reader;
 use retained::{Placed, Retained};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use synod_core::entry::{Entry, erase};
+use synod_core::erasable;
 use synod_core::history::{Recorded, Succession};
 use synod_core::ids::Index;
 use synod_core::json::{Hole, fill};
@@ -165,6 +167,20 @@ impl History {
     /// Reads the request at an index, as the log recorded it; `None` if it is no longer kept. Blocks and reads from disk.
     pub fn look<T>(&self, index: Index, look: impl FnOnce(&Recorded<'_>) -> T) -> Result<Option<T>, Fault> {
         self.look_at(index, |placed| self.visible(placed), look).map_err(unreadable)
+    }
+
+    /// Replaces the stand-ins in the JSON of an event by their texts. Blocks and reads from disk if there are any.
+    pub fn spell(&self, json: &mut String) -> Result<(), Fault> {
+        let mut read = Ok(());
+        let spelled = erasable::spell_json(json, |stand_in| {
+            let text = self.look(stand_in.index, |recorded| recorded.text(stand_in).into_owned());
+            let text = text.map_err(|fault| read = Err(fault)).ok()?;
+            Some(text.map_or(erasable::shown(None), Cow::Owned))
+        });
+        if let Cow::Owned(spelled) = spelled {
+            *json = spelled;
+        }
+        read
     }
 
     /// Like [`History::look`], including payloads that are hidden but not erased yet.

@@ -56,7 +56,9 @@ impl Handle {
     ) -> Result<(Submission, bool), Refusal> {
         let (mut request, key) = (Request::new(envelope), request_key(envelope));
         let start = request.bytes.len();
-        json::encode(spec, fields, &mut request, &mut self.salts(envelope.agent, key.as_deref()))?;
+        // The members of a council keep and check the whole log.
+        let encode = if self.shared.proxy.is_some() { json::encode_plain } else { json::encode };
+        encode(spec, fields, &mut request, &mut self.salts(envelope.agent, key.as_deref()))?;
         let (class, is_complete) = match spec.has(Need::Transaction) {
             true => survey(&request.bytes[start..]),
             false => (spec.class, true),

@@ -43,19 +43,17 @@ fn every_field_in_which_a_text_stays_is_named() {
     client.surely("kv/delete", KEY, &json!({"key": "other"}));
     let expected = [
         "text.write content",
-        "queue.park question",
         "space.txn commands[1].kv.put.key",
         "schedule.set commands[0].kv.put.key",
-        "queue.fail reason",
         "kv.delete request.key",
     ];
 
     let asked = house.run(&["redact", "--containing", KEY, "--reason", "it leaked"]);
-    assert!(asked.exit == 2 && asked.err.contains("the text stays in 6 requests"), "{asked:?}");
+    assert!(asked.exit == 2 && asked.err.contains("the text stays in 4 requests"), "{asked:?}");
     let done = redact(&house, KEY, &["--json"]);
     assert!(done.exit == 0 && !done.out.contains(KEY) && !done.err.contains(KEY), "{done:?}");
     let report: Value = serde_json::from_str(&done.out).unwrap();
-    assert_eq!(report["erased"].as_array().unwrap().len(), 1, "{report}");
+    assert_eq!(report["erased"].as_array().unwrap().len(), 3, "{report}");
     assert_eq!(places(&report), expected);
     assert_eq!(report["stays"][0]["index"], written["index"]);
     assert!(report["stays_in_files"][0].as_str().unwrap().starts_with("log/"), "{report}");
@@ -109,4 +107,5 @@ fn escapes_numbers_files_and_the_reason_hide_no_copy() {
     house.ask("kv put k sk-live-4711");
     let done = house.ask("redact --containing sk-live-4711 --reason sk-live-4711-leaked --yes");
     assert_eq!(places(&done), ["space.redact reason"]);
+    assert!(!given_up.exists(), "an erasure deletes what cannot be searched");
 }

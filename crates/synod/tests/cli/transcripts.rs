@@ -135,11 +135,24 @@ fn erasing_a_turn_erases_the_messages_that_it_shares_with_a_deleted_one() {
     assert!(holds("message-1-end") && holds("message-2-end"));
     let task = second.id().to_string();
     let asked = house.run(&["redact", "--task", &task, "--reason", "asked"]);
-    assert!(asked.err.contains("other turns of their conversations lose"), "{asked:?}");
-    let report = house.json(&["redact", "--task", &task, "--reason", "asked", "--yes"]);
-    assert!(report["not_erased"].to_string().contains("the history of their conversations"), "{report}");
+    assert!(asked.err.contains("later turns of their conversations lose"), "{asked:?}");
+    house.json(&["redact", "--task", &task, "--reason", "asked", "--yes"]);
     assert!(!holds("message-1-end") && !holds("message-2-end"));
     assert!(house.run(&["queue", "steps", &task, "--transcript"]).out.contains("(redacted)"));
+}
+
+#[test]
+fn erasing_a_turn_leaves_the_turn_before_it_whole() {
+    let house = House::open();
+    let turns = [&[1][..], &[1, 2]].map(|messages| {
+        let turn = Turn::begin(&house, json!({"exclusive": "chat"}));
+        turn.call(messages);
+        turn.send("finish", json!({})).unwrap();
+        turn.id()
+    });
+    house.json(&["redact", "--task", &turns[1].to_string(), "--reason", "asked", "--yes"]);
+    assert_eq!(prompts(&house, turns[0]), [[message(1)]]);
+    assert!(!files(house.path()).iter().any(|file| file_holds(file, "message-2-end")));
 }
 
 #[test]

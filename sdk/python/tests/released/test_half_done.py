@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from conftest import Node
+from conftest import SYNOD, Node
 from shop import QUEUES, Json, Shop, deadline
 from transcripts import calls
 from workers import stops
@@ -96,3 +96,11 @@ def test_stored_runs_go_on_and_repeat_nothing(stored: Node, program: str, known:
         assert calls(client, task)[: len(before)] == before, order
         assert [call["synod.cost"] for call in calls(client, task, "chat")] == [COST] * count, order
         assert not client.queue.steps(task, all=True).warnings, order
+
+
+@pytest.mark.parametrize(("archive", "program", "known"), CASES[:1])
+def test_an_erasure_says_that_their_questions_stay(stored: Node, program: str, known: Json) -> None:
+    task = known["tasks"][f"{QUEUES[0]} asking"]
+    words = ["redact", "--task", str(task), "--reason", "asked", "--yes", "--force", "--space", program]
+    done = subprocess.run([SYNOD, *words, "--data", stored.data], capture_output=True, text=True)
+    assert (done.returncode, f"and the tasks {task};" in done.stdout) == (5, True), done

@@ -1,13 +1,14 @@
 """Each way to select payloads finds them, also when the log has lost the request that made them."""
 
 import json
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 from disks import cli, site
 from workers import working
 
-from synod import Client, FailedError, Task
+from synod import Client, FailedError, FatalError, Task
 
 
 def test_every_selector_works_after_a_trim(tmp_path: Path) -> None:
@@ -38,33 +39,49 @@ def test_every_selector_works_after_a_trim(tmp_path: Path) -> None:
             assert before - node.marks() == {mark}
 
 
-def test_a_label_covers_children_questions_signals_and_large_results(tmp_path: Path) -> None:
+def test_a_label_covers_all_that_its_runs_have_said(tmp_path: Path) -> None:
     def handler(task: Task) -> str:
         task.progress("<ada>")
-        if task.body != "<ada> child":
-            task.step("large", lambda: "<ada>" * 400_000)
+        if task.body == "<ada> child":
+            raise FatalError("no route to <ada>")
+        task.step("large", lambda: "<ada>" * 400_000)
+        task.step("file", lambda: f"blob:{task.client.blob.store(b'<ada>').blob} blob:{prices}".split())
+        with suppress(FailedError):
             task.gather([task.spawn("work", "<ada> child")])
-            task.receive("go")
-            task.ask("Send it?", details="<ada>")
+        task.client.queue.annotate(task.id, task.fence, warning="<ada>")
+        task.client.mail.send("wren", "<ada>")
+        task.client.topic.publish("orders", "<ada>")
+        task.client.journal.append("conversation-17", [{"type": "Turn", "data": "<ada>"}])
+        task.client.journal.append("stock", [{"type": "Sold", "data": "<state>"}])
+        task.client.kv.put("newest", "<state>")
+        task.receive("go")
+        task.ask("Send it to <ada>?", ["<ada>", "no"], details="<ada>")
         return "<ada>"
 
     with site(tmp_path) as node, working(client := Client(data=node.data), handler):
+        prices = client.blob.store(b"<prices>").blob
+        client.queue.push("idle", f"blob:{prices}")
+        client.fleet.alert("pager")
         task = client.queue.push("work", "<ada>", labels=["order=17"]).task
         client.queue.signal(task, "go", "<ada>")
-        next(iter(client.events(after="0", event="queue.parked")))
+        assert next(iter(client.events(after="0", event="queue.parked"))).data["question"] == "Send it to <ada>?"
         client.queue.answer(task, "<ada>")
         assert client.queue.await_(task, wait_ms=60_000).state == "done"
-        waiting = (
-            client.queue.push_all("idle", [{"body": "<bob>"}, {"body": "<ada>", "labels": ["order=17"]}]).tasks[1].task
-        )
-        assert "of 3 tasks" in node.cli("redact", "--label", "order=17", "--reason", "r", status=2)
-        assert node.marks() == {"ada", "bob"}
+        pushed = client.queue.push_all("idle", [{"body": "<bob>"}, *[{"body": "<ada>", "labels": ["order=17"]}] * 2])
+        waiting, cancelled = (one.task for one in pushed.tasks[1:])
+        client.queue.cancel([cancelled], reason="<ada> has left")
+        assert "of 4 tasks" in node.cli("redact", "--label", "order=17", "--reason", "r", status=2)
+        assert node.marks() == {"ada", "bob", "prices", "state"}
         left = " ".join(node.redact("--label", "order=17")["not_erased"])
-        assert (node.marks(), "the label `order=17` itself" in left, f"write later: {waiting};" in left) == (
-            {"bob"},
-            True,
-            True,
-        )
+        assert node.marks() == {"bob", "prices", "state"}
+        for what in "label `order=17` itself", f"write later: {waiting};", "journal `stock`, the key `newest`", prices:
+            assert what in left
+        for words in ("queue", "steps", task, "--all"), ("mail", "inbox", "pager"), ("log", "export"):
+            shown = node.cli(*words, "--json")
+            assert ("<ada>" in shown, "[erased]" in shown) == (False, True), words
+        assert next(iter(client.events(after="0", event="queue.failed"))).data["reason"] == "[erased]"
+        node.redact("--label", "order=17", "--state")
+        assert node.marks() == {"bob", "prices"}
 
 
 def test_all_tasks_that_match_are_cancelled_and_retried(tmp_path: Path) -> None:

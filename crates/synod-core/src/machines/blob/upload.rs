@@ -19,7 +19,9 @@ impl Blobs {
         let Begin { size, media_type, name, keep_ms, .. } = *begin;
         let blob = begin.blob.map(named).transpose()?;
         let about = self.about(cx, &Metadata { media_type, name, keep_ms }, part_bytes(cx, begin)?)?;
-        if let Some(serial) = blob.and_then(|hash| self.find(&hash, now)) {
+        if let Some(serial) =
+            blob.and_then(|hash| self.find(&hash, now)).filter(|it| !self.is_erased(cx, *it))
+        {
             self.keep_longer(serial, keep_ms, now);
             self.announce(serial, false, None, out);
             let (part_bytes, until) = (about.part_bytes, self.tables.timers.get(serial));
@@ -119,6 +121,15 @@ impl Blobs {
         self.end_upload(seal.upload);
         let keep_ms = upload.about.keep_ms;
         if let Some(serial) = self.renew(&hash, cx.now(), out) {
+            if self.is_erased(cx, serial) {
+                self.empty(serial, upload.about.part_bytes);
+                for (offset, part) in
+                    self.parts_of(seal.upload, 0).map(|(at, it)| (at, *it)).collect::<Vec<_>>()
+                {
+                    self.tables.parts.del(&(seal.upload, offset));
+                    self.tables.parts.put((serial, offset), part);
+                }
+            }
             self.forget_parts(seal.upload);
             self.keep_longer(serial, Some(keep_ms), cx.now());
             self.announce(serial, false, Some(seal.upload), out);
@@ -147,6 +158,10 @@ impl Blobs {
             size.next_power_of_two().max(content::PART_MIN),
         )?;
         if let Some(serial) = self.renew(&hash, cx.now(), out) {
+            if self.is_erased(cx, serial) {
+                self.empty(serial, about.part_bytes);
+                self.store_place(cx, serial, 0, &put.content)?;
+            }
             self.keep_longer(serial, Some(about.keep_ms), cx.now());
             self.announce(serial, false, None, out);
             return self.reply(serial, false, out);
@@ -170,6 +185,18 @@ impl Blobs {
             self.drop_upload(abort.upload, Dropped::Aborted, out);
         }
         out.reply(&Aborted { aborted })
+    }
+
+    /// Whether a blob has lost parts to a redaction. Another caller may store the same content, and needs it.
+    fn is_erased(&self, cx: &Context<'_>, serial: Serial) -> bool {
+        cx.settings.rules().replaces_erased_blobs()
+            && self.parts_of(serial, 0).any(|(_, part)| self.is_redacted(part))
+    }
+
+    /// Removes the parts of a blob that gets new ones of this size.
+    fn empty(&mut self, serial: Serial, part_bytes: u64) {
+        self.forget_parts(serial);
+        self.tables.rows.edit(serial).into_iter().for_each(|row| row.about.part_bytes = part_bytes);
     }
 
     /// The upload, if it exists and belongs to the caller.

@@ -141,11 +141,21 @@ impl Docs {
         }
     }
 
+    fn blobs_in(&self, row: &Row) -> Vec<crate::entry::Digest> {
+        let key = self.tables.keys.get(row.key).map_or("", |key| &key.name);
+        crate::content::named_in(&[key, &row.value].join(" "))
+    }
+
+    /// After an upgrade: notes the blobs that all entries name.
+    pub(crate) fn note_all_blobs(&mut self) {
+        let all: Vec<_> = self.tables.entries.iter().map(|(dot, row)| (*dot, self.blobs_in(row))).collect();
+        all.into_iter().for_each(|(dot, blobs)| self.tables.named.put(dot.0, dot.1, &blobs));
+    }
+
     /// Adds an entry whose dot was not seen before.
     pub(super) fn put_entry(&mut self, cx: &Context<'_>, doc: Serial, dot: Dot, row: Row) {
         if cx.settings.rules().keeps_named_blobs() {
-            let key = self.tables.keys.get(row.key).map_or("", |key| &key.name);
-            self.tables.named.put(dot.0, dot.1, &crate::content::named_in(&[key, &row.value].join(" ")));
+            self.tables.named.put(dot.0, dot.1, &self.blobs_in(&row));
         }
         let key = row.key;
         let rule = self.rule_of(doc, Some(key));

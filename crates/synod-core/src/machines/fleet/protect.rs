@@ -50,7 +50,11 @@ impl Fleet {
         let Protect { command, prefix } = *protect;
         let known = out.known.named(command);
         let one = known.filter(|spec| spec.machine != command && cx.settings.rules().derives_guards());
-        if known.is_none_or(|spec| matches!(spec.machine, "space" | "fleet" | "agent" | "blob"))
+        // The parts of a blob cannot wait for a yes.
+        let loses_blob =
+            cx.settings.rules().guards_blobs() && matches!(command, "blob.delete" | "blob.unpin");
+        if known
+            .is_none_or(|spec| matches!(spec.machine, "space" | "fleet" | "agent" | "blob") && !loses_blob)
             || one.is_some_and(|spec| !spec.is_public())
         {
             return Err(refusal::not_found(format!(

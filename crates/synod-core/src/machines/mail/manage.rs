@@ -2,12 +2,10 @@
 
 use super::*;
 use crate::entry::{JSON, Payload};
+use crate::erasable::NO_ORDINAL;
 use crate::machines::clock;
 use crate::reaction::Notice;
 use crate::refusal;
-
-/// The payload number of a body that does not come from a request.
-const NO_ORDINAL: u32 = u32::MAX;
 
 impl Mail {
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel, out: &mut Out) -> Verdict {

@@ -93,6 +93,7 @@ impl Queues {
             [bodies, notes, answers, results, details, schemas].into_iter().filter_map(|of| of.get(task));
         let past_attempts = self.tables.past_attempts.under(task);
         bodies.map(|body| body.view().len as u64).sum::<u64>()
+            + self.bytes_of_texts(task)
             + past_attempts.map(|(_, row)| row.reason.len() as u64).sum::<u64>()
     }
 

@@ -59,6 +59,7 @@ impl Queues {
             &tables.answers,
             &tables.details,
             &tables.schemas,
+            &tables.texts,
         ]
         .into_iter()
         .flat_map(|bodies| bodies.iter().map(|(_, body)| body.size()))

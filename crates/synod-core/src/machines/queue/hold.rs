@@ -83,12 +83,13 @@ impl Queues {
         }
         let task = fail.task;
         let lease = self.held_lease(cx, task, fail.fence, "fail")?;
-        let reason = fail.reason.unwrap_or("failed without a reason");
-        let is_asked = self.awaits_more_descendants(fail, cx.settings.rules());
+        let said = fail.reason.map(|reason| self.say(cx, task, reason));
+        let reason = said.as_deref().unwrap_or("failed without a reason");
+        let is_asked = self.awaits_more_descendants(task, reason, cx.settings.rules());
         let is_meant = fail.fatal || fail.reject || is_asked == Some(false);
         let is_fatal = self.note_failure(fail) || is_meant;
         if let Some(call) = fail.reject.then(|| self.tables.calls.edit(task)).flatten() {
-            call.rejection = Some(fail.reason.unwrap_or_default().into());
+            call.rejection = Some(said.clone().unwrap_or_default());
         }
         let unhandled = unhandled(fail);
         let unusable: Vec<u32> = fail.discard.iter().copied().filter(|it| !unhandled.contains(it)).collect();
@@ -163,15 +164,16 @@ impl Queues {
     pub(super) fn park(&mut self, cx: &Context<'_>, park: &Park<'_>, out: &mut Out) -> Verdict {
         self.held_lease(cx, park.task, park.fence, "park")?;
         self.drop_question(park.task);
+        let (question, options) = self.say_question(cx, park.task, park.question, &park.options);
         if park.step {
-            self.ask_as_step(cx, park, out)?;
+            self.ask_as_step(cx, park, &question, options.clone(), out)?;
         }
         check_details(cx, [park.details, park.schema])?;
         self.keep_details(cx, park.task, [park.details, park.schema]);
         self.address_question(park.task, park.to);
         self.note_beginner(park.task, cx.settings);
-        self.set_aside(cx, park.task, park.question, park.options.clone(), None, out);
-        self.alert(cx, park.task, park.question, out);
+        self.set_aside(cx, park.task, &question, options, None, out);
+        self.alert(cx, park.task, &question, out);
         out.reply(&Moved { state: State::Parked })
     }
 

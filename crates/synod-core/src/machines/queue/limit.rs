@@ -83,8 +83,9 @@ impl Queues {
         let (name, is_key) = key.map_or((self.queue_of(task), false), |key| (key, true));
         let of = subject(name, is_key);
         let (id, until) = (self.limit_id(of.clone()), cx.now().plus(throttle.for_ms));
+        let reason = throttle.reason.map(|reason| self.say(cx, task, reason));
         if let Some(row) = self.tables.limits.edit(id).filter(|row| row.held_until < until) {
-            (row.held_until, row.reason) = (until, throttle.reason.map(Into::into));
+            (row.held_until, row.reason) = (until, reason);
         }
         let until = self.review(id, cx.now());
         out.event(&TaskThrottled { task, name: &of.0, key: is_key, until });

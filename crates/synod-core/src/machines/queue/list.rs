@@ -37,7 +37,10 @@ impl Queues {
             let task = self.shown(view, id)?;
             // What is searched on the disk is searched in the reply.
             Some(match list.brief && is_found {
-                true => (task.history.iter().map(|it| it.reason.len() as u64).sum(), (brief(task), true)),
+                true => (
+                    task.history.iter().map(|it| self.spelled(&it.reason).len() as u64).sum(),
+                    (brief(task), true),
+                ),
                 false => (self.shown_bytes(id), (task, is_found)),
             })
         });
@@ -125,7 +128,8 @@ impl Queues {
     fn has_text(&self, view: &View<'_>, task: Serial, sought: &Sought) -> bool {
         let (extra, run) = (self.tables.extras.get(task), self.opened(task));
         let names = extra.into_iter().flat_map(|extra| [&extra.trace, &extra.unique]).flatten();
-        let names = names.chain(self.labels(task)).map(|name| &**name).chain(run.step_names(task));
+        let steps: Vec<_> = run.step_names(task).map(|name| self.spelled(name)).collect();
+        let names = names.chain(self.labels(task)).map(|name| &**name).chain(steps.iter().map(|it| &**it));
         let bodies = self.searched(task).filter_map(|body| body.view().bytes);
         names.chain([self.queue_of(task)]).map(str::as_bytes).chain(bodies).any(|own| {
             view.scan.looks(1 + own.len() as u64 / SEARCHED_BYTES);

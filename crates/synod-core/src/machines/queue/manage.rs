@@ -77,10 +77,11 @@ impl Queues {
             if self.reaches_revived(cx, task, cancel.selected_by) {
                 spared.extend(self.cancel_revived(task, cx.now(), cx.settings, out));
             }
-            let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
+            let row = *self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
+            let reason = cancel.reason.map(|reason| self.say(cx, task, reason));
             if row.state.ended() {
                 if row.state == State::Dead && is_gentle && !cx.is_outsider {
-                    self.cancel_dead(cx, task, cancel.reason);
+                    self.cancel_dead(cx, task, reason.as_deref());
                 }
                 reply.ended.push(task);
             } else if self.matter(task).is_some_and(|matter| matter != Matter::Task) && cx.rank == Rank::Agent
@@ -89,11 +90,11 @@ impl Queues {
                     "task {task} is a question for people, and only a person or an admin may cancel it"
                 )));
             } else if is_gentle {
-                let goes_on = self.cancel_tree(task, cancel.reason, cx.now(), cx.settings, out);
+                let goes_on = self.cancel_tree(task, reason.as_deref(), cx.now(), cx.settings, out);
                 reply.compensating.extend(goes_on.then_some(task));
                 reply.tasks.push(task);
             } else {
-                self.cancel_at_once(cx, task, cancel.reason, out);
+                self.cancel_at_once(cx, task, reason.as_deref(), out);
                 reply.tasks.push(task);
                 if let Some(next) = cancel.replaced_by {
                     self.check_successor(cx, task, next)?;

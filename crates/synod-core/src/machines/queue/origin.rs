@@ -21,7 +21,7 @@ use crate::rules::Rules;
 const MINUTE: u64 = 60_000;
 
 /// Ends the refusal of a task that would be one too many.
-const AT_LIMIT: &str = "the maximum; push this one again when a person has agreed";
+pub(super) const AT_LIMIT: &str = "the maximum; push this one again when a person has agreed";
 /// How long a task that has failed of it waits for the answer. If the question was cancelled, its next attempt asks again.
 const ANSWER_PAUSE_MS: u64 = 3_600_000;
 
@@ -162,9 +162,9 @@ impl Queues {
     }
 
     /// If an attempt has failed of that refusal: whether the question is still open. None after a yes.
-    pub(super) fn awaits_more_descendants(&self, fail: &Fail<'_>, rules: Rules) -> Option<bool> {
-        fail.reason.filter(|reason| rules.waits_for_more_descendants() && reason.contains(AT_LIMIT))?;
-        let key = (shared::Matter::Family as u32, self.origin_from(fail.task).root.to_string().into());
+    pub(super) fn awaits_more_descendants(&self, task: Serial, reason: &str, rules: Rules) -> Option<bool> {
+        (rules.waits_for_more_descendants() && reason.contains(AT_LIMIT)).then_some(())?;
+        let key = (shared::Matter::Family as u32, self.origin_from(task).root.to_string().into());
         Some(self.is_unfinished(*self.tables.decisions.get(&key)?))
     }
 

@@ -50,6 +50,7 @@ mod stall;
 mod step;
 mod store;
 mod suspend;
+mod texts;
 mod transcript;
 mod turn;
 mod wait;
@@ -63,4 +64,6 @@ pub(super) use rows::{
 };
 pub(super) use seal::{Sealed, body_of};
 pub(super) use store::quote;
+pub(super) use texts::TextRow;
+pub(crate) use texts::quoted;
 pub(super) use turn::{WHOLE, check_key};

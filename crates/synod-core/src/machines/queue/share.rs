@@ -86,6 +86,7 @@ impl Queues {
         });
         let memory = TASK_BYTES
             + of_call
+            + self.bytes_of_texts(task)
             + texts.map(|text| text.len() as u64).sum::<u64>()
             + sealed.get(task).map_or(0, run::Sealed::memory);
         let mut load = Load { open: (!row.state.ended()).into(), memory, logged: self.run(task).bytes };

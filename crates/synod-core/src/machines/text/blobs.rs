@@ -5,6 +5,12 @@ use crate::content::{NAME_LEN, SCHEME, named_in};
 use crate::edit::Step;
 
 impl Texts {
+    /// After an upgrade: notes the blobs that all texts name.
+    pub(crate) fn note_all_blobs(&mut self) {
+        let all: Vec<Serial> = self.tables.texts.iter().map(|(id, _)| id).collect();
+        all.into_iter().for_each(|id| self.note_blobs(id));
+    }
+
     pub(super) fn note_blobs(&mut self, id: Serial) {
         if let Some(text) = self.tables.texts.get(id) {
             self.tables.named.put(id, 0, &named_in(&text.content.0.to_string()));

@@ -76,7 +76,7 @@ fn answer_with(
     // A query changes nothing, so a panic is reported as a bug and the node continues.
     let asked =
         asked.map_err(|_| Fault::Unavailable("answering this query panicked; report this bug".to_owned()))?;
-    let (mut json, holes, waiting) = asked.map_err(AskError::Refused)?;
+    let (mut json, holes, waiting) = asked.map_err(|refusal| AskError::Refused(fold.spelled(refusal)))?;
     let (index, time) = (fold.index(), fold.time());
     if !redis::is(machine) {
         // The answer may have fields of these names itself.

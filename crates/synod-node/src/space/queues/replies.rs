@@ -398,7 +398,7 @@ impl Found<'_> {
     fn refused(&self, spec: &Spec) -> Outcome {
         let found = self.fold.effects().refusals.iter().rev().find(|(at, _)| *at == self.index);
         let Some((_, refusal)) = found else { return Outcome::Void };
-        Outcome::Refused { refusal: refusal.clone(), current: self.current(spec, refusal) }
+        Outcome::Refused { refusal: self.fold.spelled(refusal.clone()), current: self.current(spec, refusal) }
     }
 
     /// The current value, for a conflict. The refusal of a transaction can come from any machine.

@@ -18,8 +18,9 @@
 //! Redactions that wait at the same time are applied together.
 //!
 //! Parts of artefacts that this node stores in files are overwritten as well.
+//! So is all that a repair has given up, because damaged files cannot be searched.
 //!
-//! Not covered: copies and backups, snapshots of the file system, and names, keys and reasons, which are not payloads.
+//! Not covered: copies and backups, snapshots of the file system, and names and keys, which are not payloads.
 
 use super::rewriting::{Rewriting, pace};
 use crate::common::fault::Trouble;
@@ -27,7 +28,7 @@ use crate::space::shared::Shared;
 use crate::store::checkpoints;
 use crate::store::history::retained::Draft;
 use crate::store::history::strays::Strays;
-use crate::support::files::{found, write_durably};
+use crate::support::files::{found, wipe_all, write_durably};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::io;
@@ -164,6 +165,10 @@ impl Erasing {
         let cleared = if self.tasks.iter().all(|task| task.is_out) { Ok(()) } else { self.clear_log() };
         self.clear_retained().map_err(Trouble::later)?;
         self.clear_checkpoints()?;
+        // Without hashes it may be an old redaction, which a start has folded again.
+        if self.tasks.iter().any(|task| !task.what.hashes.is_empty()) {
+            wipe_all(&self.rewriting.shared.files.dir.join("given-up")).map_err(Trouble::later)?;
+        }
         cleared?;
         self.unreadable.clone().map_or(Ok(()), |why| Err(Trouble::Damaged(why)))?;
         redact(&self.rewriting, self.tasks.iter().map(|task| &task.what))?;

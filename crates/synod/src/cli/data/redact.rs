@@ -6,14 +6,15 @@
 //!                                        "erased" ◀── the node has rewritten log and checkpoints ◀──┘
 //! ```
 //!
-//! Payloads are the data that no rule reads: a task's body or result, a value, a message.
-//! Names, keys, paths and reasons are not payloads, and stay.
+//! Payloads are the data that no rule reads: a task's body or result, its questions and failures, a value, a message.
+//! Names, keys and paths are not payloads, and stay.
 //!
 //! Things are named as users know them ([`which`]); copies of a payload in other bodies are not included.
 //! `--containing` finds a text anywhere in the log: in every request, and in the repeats of a retry.
 //! It also names the places in which the text stays ([`stays`]).
 //! With `-` the text is read from standard input, so that it does not enter the shell's history.
 
+mod blobs;
 mod dropped;
 mod members;
 mod parts;
@@ -58,6 +59,7 @@ pub fn command() -> Command {
         .arg(option("reason", "TEXT", "Reason; kept permanently in the event log").required(true))
         .arg(flag("yes", "Do not ask for confirmation"))
         .arg(flag("force", "Also erase what a compensation or another unfinished task needs"))
+        .arg(flag("state", "With --task or --label: also erase the values and journal events that the tasks have written"))
         .after_help(
             "Examples: synod redact --mail 871 --reason 'sent to the wrong agent'\n          synod redact --containing sk-live-4711 --reason 'a key that leaked'",
         )
@@ -67,8 +69,13 @@ pub fn command() -> Command {
 pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let which = Which::of(matches)?;
     let mut stays = None;
-    let findings = find(place, &which, &mut stays).await?;
+    let mut findings = find(place, &which, &mut stays).await?;
+    if matches.is("state") {
+        findings.take_state();
+    }
     let (found, mut unreached) = (&findings.requests, unreached(&which, &findings));
+    let has_old = !findings.plain_requests.is_empty() || !findings.plain_tasks.is_empty();
+    let given_up = super::log::dir(place, None).ok().and_then(|log| Some(log.parent()?.join("given-up")));
     if !findings.compensating.is_empty() {
         return Err(Failure::refused(format!(
             "nothing was erased: these cancelled tasks still compensate, and need their payloads: {}; wait with `synod queue await`, or end them with `synod queue cancel --force`",
@@ -100,15 +107,14 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         if let Some(report) = stays.map(Stays::report).transpose()?.filter(|report| !report.is_empty()) {
             return Err(report.failure(place));
         }
-        unreached
-            .iter()
-            .filter(|_| {
-                !place.json
-                    && (findings.unexplained.is_some()
-                        || !findings.shared.is_empty()
-                        || !findings.unread.is_empty())
-            })
-            .for_each(|what| eprintln!("not erased: {what}"));
+        let is_told = has_old
+            || findings.unexplained.is_some()
+            || !(findings.shared.is_empty() && findings.unread.is_empty() && findings.state.is_empty());
+        unreached.iter().filter(|_| is_told && !place.json).for_each(|what| eprintln!("not erased: {what}"));
+        if has_old {
+            let text = format!("nothing was erased, but something stays: {}", old_texts(&findings));
+            return Err(Failure::new(Exit::Wrong, text));
+        }
         return Err(Failure::nothing(format!("{}; list requests with: synod log show", which.none())));
     }
     let yes = matches.is("yes");
@@ -128,6 +134,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         let stopped = named(&findings.stopped);
         eprintln!("warning: these dead or cancelled tasks cannot go on without the payloads: {stopped}");
     }
+    if let Some(dir) = given_up.as_ref().filter(|dir| dir.exists()) {
+        eprintln!("warning: damaged files cannot be searched, so all of {} is erased too", dir.display());
+    }
     if !yes && !agreed(found.len())? {
         return Err(Failure::refused("nothing was erased"));
     }
@@ -139,6 +148,9 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let nodes = if members > 1 { format!("{members} members") } else { "this node".to_owned() };
     unreached
         .extend(absent.iter().map(|member| format!("the files of the member at {member}, until it is back")));
+    let left = given_up.filter(|dir| dir.exists());
+    unreached.extend(left.iter().map(|dir| format!("the damaged files in {}; delete them", dir.display())));
+    let is_whole = !has_old && left.is_none() && !stays.as_ref().is_some_and(Stays::is_old);
     let text = format!(
         "erased the payloads of {} from state, log and checkpoints of {nodes}; copies and backups are not changed",
         show::counted(erased.len(), "request")
@@ -158,7 +170,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         report.add_to(&mut json);
         text.extend(report.lines().iter().map(|line| format!("\n{line}")));
     }
-    place.say(json, text)
+    place.say(json, text).map(|done| if is_whole { done } else { Exit::Wrong })
 }
 
 /// Says that a search leaves out the hash tables, if there are any.
@@ -243,13 +255,22 @@ fn preview(Findings { requests, tasks, has_turns, .. }: &Findings) {
     }
     if *has_turns {
         eprintln!(
-            "other turns of their conversations lose the messages that their transcripts share with these"
+            "later turns of their conversations lose the messages that their transcripts repeat from these"
         );
     }
 }
 
 fn named(all: impl IntoIterator<Item = impl ToString>) -> String {
     show::some(&all.into_iter().map(|one| one.to_string()).collect::<Vec<_>>(), PREVIEWED, ", ")
+}
+
+fn old_texts(Findings { plain_requests, plain_tasks, .. }: &Findings) -> String {
+    let requests = (!plain_requests.is_empty()).then(|| format!("the requests {}", named(plain_requests)));
+    let tasks = (!plain_tasks.is_empty()).then(|| format!("the tasks {}", named(plain_tasks)));
+    format!(
+        "questions, reasons and warnings that a release before 0.5 has stored, in {}; they go when their tasks are deleted and the history is trimmed",
+        Vec::from_iter(requests.into_iter().chain(tasks)).join(" and ")
+    )
 }
 
 /// What stays of the selected things.
@@ -259,14 +280,16 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
         all.push(format!("the label `{}` itself", show::harmless(label)));
     }
     if !findings.tasks.is_empty() {
-        all.push(
-            "names of steps, keys, the words of questions and the reasons of failures, which are no payloads"
-                .into(),
-        );
-        all.push("what the tasks have written elsewhere, such as in values, topics or other tasks, and earlier bodies of schedules; find it with --containing".into());
+        all.push("names, such as those of steps and keys, and what the tasks have written into shared texts, documents, other tasks or earlier bodies of schedules; find it with --containing".into());
     }
-    if findings.has_turns {
-        all.push("the history of their conversations, if it is kept, which models get in later turns; erase it with --containing, or find its events in `synod journal list conversation-` for --journal".into());
+    if !findings.plain_requests.is_empty() || !findings.plain_tasks.is_empty() {
+        all.push(old_texts(findings));
+    }
+    if !findings.state.is_empty() {
+        let names = named(findings.state.keys().map(|name| show::harmless(name)));
+        all.push(format!(
+            "what they have written into state that others may need: {names}; add --state to erase it"
+        ));
     }
     if !findings.unfinished.is_empty() {
         all.push(format!(
@@ -295,7 +318,7 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
     let blobs: Vec<_> =
         findings.blobs.iter().filter(|(_, is_erased)| !**is_erased).map(|(name, _)| name).collect();
     if !blobs.is_empty() {
-        all.push(format!("the blobs that they mention: {}; erase those with --blob", named(blobs)));
+        all.push(format!("the blobs that they mention, and that are pinned, deleted or mentioned by others too: {}; erase those with --blob", named(blobs)));
     }
     all.extend(findings.unread.iter().map(|(indexes, damage)| {
         format!(

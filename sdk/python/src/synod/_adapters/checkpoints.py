@@ -162,6 +162,7 @@ class _Thread:
         self.revisions: dict[str, int] = {}
         self._pieces = Pieces(client, journal, serde, self.revisions)
         self.checkpoints: dict[Place, Any] = {}
+        self._has_erased = False
         self._channels: dict[tuple[str, str, Any], int] = {}
         self._writes: defaultdict[Place, dict[tuple[str, int], tuple[str, str, int]]] = defaultdict(dict)
         try:
@@ -171,12 +172,17 @@ class _Thread:
             self.checkpoints.clear()
 
     def _add(self, event: Any) -> None:
-        index = event.data
+        if (index := event.data) is None:
+            self._has_erased = True
+            return
         if event.type == "Pieces":
             self._pieces.note(index, event.revision)
             return
         place, first = (index["namespace"], index["id"]), event.revision - index["values"]
         if event.type == "Checkpoint":
+            # One that builds on an erased checkpoint would lack its values.
+            if self._has_erased and index["parent"] and (place[0], index["parent"]) not in self.checkpoints:
+                return
             self.checkpoints[place] = event
             for n, (channel, version) in enumerate(index["channels"]):
                 self._channels[place[0], channel, version] = first + n

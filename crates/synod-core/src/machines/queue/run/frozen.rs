@@ -25,4 +25,4 @@ use super::missed::MISSED;
 use super::rewind::Address;
 use super::rows::Details;
 use words::*;
-pub(super) use words::{FORGOTTEN, evicted, is_hidden, was_forced};
+pub(super) use words::{FORCED, FORGOTTEN, evicted, is_hidden, was_forced};

@@ -75,7 +75,8 @@ impl Queues {
         }
         self.note_underway(it.task, !it.rests || self.course(it.task).owes_repeat);
         if let Some(warning) = it.warning {
-            self.warn(it.task, warning);
+            let warning = self.say(cx, it.task, warning);
+            self.warn(it.task, &warning);
         }
         let missing = self.transcribe(cx, it.task, &it.transcript)?;
         let missing = crate::codec::Late((!it.transcript.is_empty()).then_some(missing));

@@ -3,6 +3,7 @@
 use super::super::*;
 use super::rows::Details;
 use crate::entry::Payload;
+use crate::erasable::Erasable;
 use crate::machines::{hold, let_go};
 use crate::refusal;
 
@@ -61,17 +62,15 @@ impl Queues {
         &mut self,
         cx: &Context<'_>,
         park: &Park<'_>,
+        question: &str,
+        options: Vec<Box<str>>,
         out: &mut Out,
     ) -> Result<(), Refusal> {
-        let answers = self.steps_named(park.task, None, park.question, None);
+        let answers = self.steps_named(park.task, None, question, None);
         let last = answers.rev().find(|(_, row)| row.kind == StepKind::Answer);
         let occurrence = last.map(|(_, row)| row.occurrence.saturating_add(1));
-        let details = Details {
-            options: park.options.clone(),
-            digest: park.digest.map(Into::into),
-            ..Details::default()
-        };
-        let row = StepRow::open(StepKind::Answer, park.question, occurrence, cx.now()).with(details);
+        let details = Details { options, digest: park.digest.map(Into::into), ..Details::default() };
+        let row = StepRow::open(StepKind::Answer, question, occurrence, cx.now()).with(details);
         let number = self.add_step(cx, park.task, row, None, out)?;
         self.with_run(park.task, |run| run.asking = number);
         Ok(())
@@ -87,12 +86,13 @@ impl Queues {
         out: &mut Out,
     ) {
         let is_new = self.with_run(task, |run| std::mem::replace(&mut run.asking, number)) != number;
-        let question = wait.question.unwrap_or_default();
+        let question = wait.question.unwrap_or(Erasable::Plain(""));
+        let (question, options) = self.say_question(cx, task, question, &wait.options);
         self.keep_details(cx, task, [wait.details, wait.schema]);
         self.address_question(task, wait.to);
-        self.set_aside(cx, task, question, wait.options.clone(), None, out);
+        self.set_aside(cx, task, &question, options, None, out);
         if is_new {
-            self.alert(cx, task, question, out);
+            self.alert(cx, task, &question, out);
         }
     }
 
@@ -117,14 +117,15 @@ impl Queues {
         }
         let question =
             wait.question.filter(|_| wait.to != Some(Whom::Caller) || !self.tables.calls.has(task))?;
+        let (question, options) = self.say_question(cx, task, question, &wait.options);
         self.with_extra(task, |extra| {
-            (extra.question, extra.options) = (Some(question.into()), wait.options.clone());
+            (extra.question, extra.options) = (Some(question.clone()), options);
             (extra.asker, extra.question_id) = (Some(cx.caller.agent), Some(number));
         });
         self.keep_details(cx, task, [wait.details, wait.schema]);
         if self.with_run(task, |run| std::mem::replace(&mut run.asking, number)) != number {
-            out.event(&TaskParked { task, question });
-            self.alert(cx, task, question, out);
+            out.event(&TaskParked { task, question: &question });
+            self.alert(cx, task, &question, out);
         }
         None
     }

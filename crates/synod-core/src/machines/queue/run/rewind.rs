@@ -30,8 +30,8 @@ impl Address {
     }
 
     pub fn is(&self, row: &StepRow) -> bool {
-        (row.inside.as_deref(), &*row.name, row.occurrence)
-            == (self.inside.as_deref(), &self.name, self.occurrence)
+        (row.inside.as_deref(), row.occurrence) == (self.inside.as_deref(), self.occurrence)
+            && crate::erasable::is_same(&row.name, &self.name)
     }
 }
 

@@ -294,6 +294,11 @@ impl Queues {
         self.tables.owners.get(task).map(|owner| owner.parent)
     }
 
+    /// The blobs that the steps, signals, output and transcript of a task mention, each as often as it counts.
+    pub fn mentions_of(&self, task: Serial) -> impl Iterator<Item = &crate::entry::Digest> {
+        self.tables.spot_mentions.under(task)
+    }
+
     /// The places of all payloads that state has of a task.
     pub fn places_of(&self, task: Serial) -> Vec<(Index, u32)> {
         let Tables { bodies, results, notes, answers, details, schemas, sealed, .. } = &self.tables;
@@ -307,6 +312,7 @@ impl Queues {
             .into_iter()
             .flatten()
             .chain(self.exchanged(task).map(Body::view))
+            .chain(self.texts_of(task))
             .map(|body| (body.index, body.ordinal));
         held.chain(spots.map(|spot| (spot.index, spot.ordinal))).collect()
     }

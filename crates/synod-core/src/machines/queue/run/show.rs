@@ -49,7 +49,7 @@ fn shown(number: u32, row: &StepRow, exempt: Option<Exemption>, list: &ListSteps
         tries: details.tries,
         reopened: details.again,
         hold_fence: details.fence,
-        title: title(row).filter(|_| list.all),
+        title: None,
         bookkeeping: list.all && row.kind == StepKind::Step && titles::is_bookkeeping(&row.name),
         restarts: details.restarts.filter(|_| list.all),
         place: row.place().filter(|_| list.all),
@@ -58,19 +58,22 @@ fn shown(number: u32, row: &StepRow, exempt: Option<Exemption>, list: &ListSteps
     }
 }
 
-/// Its name without what a program has added. The subtasks of coding agents end with a short hash.
-pub(super) fn title(row: &StepRow) -> Option<Box<str>> {
-    let is_hash = |word: &str| word.len() == 8 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    match row.kind {
-        StepKind::Step => Some(titles::title(&row.name).into()).filter(|title| *title != row.name),
-        StepKind::Child => {
-            row.name.rsplit_once(' ').filter(|(_, last)| is_hash(last)).map(|(title, _)| title.into())
-        }
-        _ => Some(titles::title_of_wait(&row.name).into()).filter(|title| *title != row.name),
-    }
-}
-
 impl Queues {
+    /// Its name without what a program has added. The subtasks of coding agents end with a short hash.
+    pub(super) fn title(&self, row: &StepRow) -> Option<Box<str>> {
+        let is_hash = |word: &str| word.len() == 8 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match row.kind {
+            StepKind::Step => Some(titles::title(&row.name).into()).filter(|title| *title != row.name),
+            StepKind::Child => {
+                row.name.rsplit_once(' ').filter(|(_, last)| is_hash(last)).map(|(title, _)| title.into())
+            }
+            _ => {
+                let name = self.spelled(&row.name);
+                Some(titles::title_of_wait(&name)).filter(|title| *title != name).map(Into::into)
+            }
+        }
+    }
+
     pub(in super::super) fn steps(
         &self,
         view: &View<'_>,
@@ -105,10 +108,14 @@ impl Queues {
             let bytes = row.result.filter(|_| !list.brief).map_or(0, |result| result.len.into());
             let fits = number > after
                 && (list.all || is_plain(row))
-                && list.name.is_none_or(|name| *row.name == *name)
+                && list.name.is_none_or(|name| crate::erasable::is_same(&row.name, name))
                 && (list.since.is_none() || row.order > list.since)
                 && list.inside.is_none_or(|path| row.inside.as_deref() == Some(path));
-            fits.then(|| (bytes + row.text_bytes() as u64, shown(number, row, exempt(number), list)))
+            fits.then(|| {
+                let title = list.all.then(|| self.title(row)).flatten();
+                let texts = row.text_bytes() - row.name.len() + self.spelled(&row.name).len();
+                (bytes + texts as u64, StepShown { title, ..shown(number, row, exempt(number), list) })
+            })
         });
         let grace_ms = if list.all { self.course(task) } else { Course::default() }.grace_ms;
         Ok(StepsShown {
@@ -174,7 +181,7 @@ impl Queues {
         let used = steps.filter_map(|(_, row)| Some((row, row.details.as_ref()?.usage?)));
         let (row, usage) = used.max_by_key(|(_, usage)| (usage.cost, usage.tokens))?;
         let (name, inside) = (row.name.clone(), row.inside.clone());
-        Some(CostliestStep { name, occurrence: row.occurrence, usage, title: title(row), inside })
+        Some(CostliestStep { name, occurrence: row.occurrence, usage, title: self.title(row), inside })
     }
 
     fn branch(

@@ -25,7 +25,7 @@ impl Queues {
             } else if let Some(last) = self.history(task).pop().filter(|_| !self.tables.awaits.has(task)) {
                 say(format!(
                     "its last attempt has ended: {}",
-                    last.reason.lines().next().unwrap_or_default()
+                    self.spelled(&last.reason).lines().next().unwrap_or_default()
                 ));
             }
             self.why_waiting(view, task, row, &mut say);

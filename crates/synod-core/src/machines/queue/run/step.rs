@@ -190,7 +190,9 @@ impl Queues {
         let found = self.tables.step_names.range((task, hash, first, 0)..=(task, hash, last, u32::MAX));
         let rows =
             found.filter_map(move |(.., number)| Some((number, self.tables.steps.get(&(task, number))?)));
-        rows.filter(move |(_, row)| *row.name == *name && row.inside.as_deref() == inside)
+        rows.filter(move |(_, row)| {
+            crate::erasable::is_same(&row.name, name) && row.inside.as_deref() == inside
+        })
     }
 
     pub(super) fn find_step<'q>(

@@ -17,7 +17,7 @@ pub(super) fn memory(text_bytes: usize) -> u64 {
 
 /// Stands for a name in indexes.
 pub(super) fn hash(name: &str) -> u64 {
-    blake3::hash(name.as_bytes()).as_bytes().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
+    u64::from_le_bytes(crate::erasable::digest(name))
 }
 
 /// The same for the name of a step, which may be inside of another.
@@ -164,6 +164,7 @@ impl Queues {
         self.tables.used.del(task);
         self.tables.owners.del(task);
         self.tables.courses.del(task);
+        self.forget_texts(task);
         if !self.tables.runs.has(task) {
             return;
         }

@@ -7,6 +7,7 @@ use super::super::*;
 use super::check_details;
 use super::rows::Details;
 use super::turn::{WHOLE, check_key};
+use crate::erasable::Erasable;
 use crate::refusal;
 
 /// How many children one `suspend` may name in all its waits.
@@ -232,7 +233,10 @@ impl Queues {
         use StepKind::{Answer, Hold, Signal, Sleep};
         let task = suspend.task;
         check_details(cx, [wait.details, wait.schema])?;
-        let named = [(Sleep, wait.sleep), (Signal, wait.signal), (Answer, wait.question), (Hold, wait.hold)];
+        let question = wait.question.unwrap_or(Erasable::Plain(""));
+        let (question, options) = self.say_question(cx, task, question, &wait.options);
+        let question = wait.question.and(Some(&*question));
+        let named = [(Sleep, wait.sleep), (Signal, wait.signal), (Answer, question), (Hold, wait.hold)];
         let mut named = named.into_iter().filter_map(|(kind, name)| Some((kind, name?)));
         let (kind, name) = match (named.next(), named.next(), wait.children.is_empty(), wait.cancel) {
             (Some(one), None, true, false) if one.0 != Sleep || wait.for_ms.is_some() => one,
@@ -251,7 +255,7 @@ impl Queues {
             None => {
                 let at = wait.for_ms.map_or(Millis(0), |span| cx.now().plus(span));
                 let row = StepRow { at, ..StepRow::open(kind, name, wait.occurrence, cx.now()) };
-                let row = row.with(Details { options: wait.options.clone(), ..Details::default() });
+                let row = row.with(Details { options, ..Details::default() });
                 (self.add_step(cx, task, row.placed(wait.inside, wait.seen, wait.input), None, out)?, true)
             }
         };

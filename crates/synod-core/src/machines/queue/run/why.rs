@@ -1,7 +1,6 @@
 //! The sentences of `why` about the steps, keys, cancel and descendants of a task.
 
 use super::super::*;
-use super::show::title;
 use crate::machines::{COUNTERS, amount};
 
 /// How many keys, signals, steps or tasks of one kind it names.
@@ -21,7 +20,7 @@ impl Queues {
         let count = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
         say(format!(
             "it has {count}, the last is `{}`; list them with `synod queue steps {task}`",
-            title(last).as_deref().unwrap_or(&last.name)
+            self.title(last).as_deref().unwrap_or(&last.name)
         ));
         if children > 0 {
             say(format!("unfinished children: {children}; list them with `synod queue tree {task}`"));

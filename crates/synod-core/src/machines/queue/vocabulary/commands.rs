@@ -3,6 +3,7 @@
 use super::*;
 use crate::codec::Late;
 use crate::entry::Payload;
+use crate::erasable::Erasable;
 use crate::ids::{Fence, Serial};
 use crate::machines::Usage;
 use crate::verbs;
@@ -158,7 +159,7 @@ verbs! {
             /// The fence that came with the claim.
             fence: Fence,
             /// Why it failed, in one sentence.
-            reason: Option<&'a str> [0..=1000],
+            reason: Option<Erasable<'a>> [0..=1000],
             /// Do not try again: the task is dead at once.
             fatal: bool,
             /// Delay before the next attempt, in milliseconds. Default: the task's backoff.
@@ -213,9 +214,9 @@ verbs! {
             task: Serial,
             /// The fence that came with the claim.
             fence: Fence,
-            question: &'a str [1..=4000],
+            question: Erasable<'a> [1..=4000],
             /// Suggested answers; other answers are accepted too.
-            options: Vec<Box<str>> [0..=32],
+            options: Vec<Erasable<'a>> [0..=32],
             /// Record the answer as a step.
             step: bool,
             /// Any short text to keep with that step.
@@ -247,7 +248,7 @@ verbs! {
         14 cancel Cancel(Cancel<'a>) {
             tasks: Vec<Serial> [1..=1000],
             /// Why, in one sentence.
-            reason: Option<&'a str> [0..=1000],
+            reason: Option<Erasable<'a>> [0..=1000],
             /// A replacement task: dependents of the cancelled tasks wait for it instead.
             replaced_by: Option<Serial>,
             /// Give the tasks no grace period to compensate.
@@ -339,7 +340,7 @@ verbs! {
             /// How long no such task can be claimed, in milliseconds.
             for_ms: u64 [1..=86_400_000],
             /// Why, in one sentence.
-            reason: Option<&'a str> [0..=1000],
+            reason: Option<Erasable<'a>> [0..=1000],
             /// The `order` of each recorded failure that caused this failure.
             causes: Vec<u32> [0..=1000],
         } -> Limited: Reserved Write does [EndsWork] like release on [queue_of(task)] args ["task", "fence", "for_ms"] refuses [NotFound, Stale]
@@ -467,7 +468,7 @@ verbs! {
             /// The fence that came with the claim.
             fence: Fence,
             /// A warning for `why`, which shows the newest five.
-            warning: Option<&'a str> [1..=1000],
+            warning: Option<Erasable<'a>> [1..=1000],
             /// How long the task may keep running to compensate after it is cancelled, in milliseconds.
             cancel_grace_ms: Option<u64> [1..=31_536_000_000],
             /// Calls of models and tools, and their messages, to append to its transcript.

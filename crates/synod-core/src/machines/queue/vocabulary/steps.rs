@@ -2,6 +2,7 @@
 
 use super::{State, Whom};
 use crate::entry::Payload;
+use crate::erasable::Erasable;
 use crate::ids::{Fence, Millis, Serial};
 use crate::machines::Usage;
 use crate::record::{BodyOf, Reference};
@@ -117,9 +118,9 @@ record! {
         /// Wait for the end of all these children, also if one fails.
         all: bool,
         /// A question. A task that is suspended with a question is parked.
-        question: Option<&'a str> [1..=4000],
+        question: Option<Erasable<'a>> [1..=4000],
         /// Its suggested answers.
-        options: Vec<Box<str>> [0..=32],
+        options: Vec<Erasable<'a>> [0..=32],
         /// Who is asked. Default: a person.
         to: Option<Whom>,
         /// An exclusive key. The task holds it until a step releases it, or until its end.

@@ -121,11 +121,11 @@ impl Replay {
             if nth == 0 {
                 // Events of deadlines that passed before the first request have its index too.
                 let due = &effects.stream[..start.min(effects.stream.len())];
-                n = events(due, request.index, 0, &mut request);
+                n = events(&self.fold, due, request.index, 0, &mut request);
                 answered(&self.fold, &mut self.parked, due, &mut request);
             }
             let part = effects.stream.get(start..end).unwrap_or_default();
-            events(part, request.index, std::mem::take(&mut n), &mut request);
+            events(&self.fold, part, request.index, std::mem::take(&mut n), &mut request);
             outcome(effects, spec, &self.fold, &mut request);
             if request.outcome == "parked"
                 && let Some(spec) = spec
@@ -159,7 +159,7 @@ fn answered(
             }
             Ok(Item::Refusal(ticket, code)) if parked.remove(&ticket.0).is_some() => {
                 let mut refusals = fold.effects().refusals.iter().filter(|(index, _)| *index == ticket);
-                let text = refusals.next().map(|(_, refusal)| refusal.text.to_string());
+                let text = refusals.next().map(|(_, refusal)| fold.spelled(refusal.clone()).text.to_string());
                 (ticket.0, Err((code.to_string(), text.unwrap_or_default())))
             }
             _ => continue,
@@ -202,13 +202,13 @@ fn guarded(guard: &Guard<'_>) -> (&'static str, String) {
 }
 
 /// Adds the events in a part of the stream, numbered after `n`. Returns the last number.
-fn events(stream: &[u8], index: u64, mut n: u64, request: &mut LoggedRequest) -> u64 {
+fn events(fold: &Fold, stream: &[u8], index: u64, mut n: u64, request: &mut LoggedRequest) -> u64 {
     for item in items(stream) {
         let Ok(Item::Event(machine, tag, record)) = item else { continue };
         n += 1;
         let Some(spec) = catalogue::event(machine, tag) else { continue };
         let mut json = String::new();
-        if Render::new(&NoBodies).object(spec.fields, record, &mut json).is_ok() {
+        if Render::new(&(fold, machine)).object(spec.fields, record, &mut json).is_ok() {
             request.events.push((format!("{index}.{n}"), format!("{}.{}", spec.machine, spec.name), json));
         }
     }
@@ -231,8 +231,9 @@ fn outcome(effects: &Effects, spec: Option<&'static Spec>, fold: &Fold, request:
         What::Refused => {
             request.outcome = "refused";
             let refusal = effects.refusals.iter().find(|(index, _)| index.0 == request.index);
-            request.refusal =
-                refusal.map(|(_, refusal)| (refusal.code.to_string(), refusal.text.to_string()));
+            request.refusal = refusal.map(|(_, refusal)| {
+                (refusal.code.to_string(), fold.spelled(refusal.clone()).text.to_string())
+            });
             return;
         }
         What::Parked(_) => return request.outcome = "parked",

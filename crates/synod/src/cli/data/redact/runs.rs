@@ -1,15 +1,21 @@
 //! Follows the tasks of a run or a label through the history, and tells their payloads.
 //!
 //! The catalogue says which task a payload belongs to: that in the field `task` around it, or else that in the reply.
+//! Outside of queues, it belongs to the task whose program has sent it.
+//! Messages and conversations are erased with that task. Values and other events are state, which others may need, so they are only listed.
 
 use super::which::{Which, replies};
 use crate::cli::data::log::request::LoggedRequest;
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use synod_core::entry::{Digest, task_of_key};
 use synod_core::fold::Fold;
 use synod_core::history::{Declared, Recorded};
 use synod_core::ids::Serial;
-use synod_core::machines::{Command, queue};
+use synod_core::machines::{Command, journal, kv, queue};
+
+/// The categories of journals in which the SDKs keep conversations.
+const CONVERSATIONS: [&str; 2] = ["conversation-", "langgraph-"];
 
 /// The selected tasks, and all that they have led to.
 #[derive(Default)]
@@ -18,6 +24,12 @@ pub struct Runs {
     pub tasks: BTreeSet<u64>,
     /// The tasks that they have led to directly, and that give the label another value.
     pub relabelled: BTreeSet<u64>,
+    /// The keys and journals that they have written, each with the indexes and ordinals of those payloads.
+    pub state: BTreeMap<String, Vec<(u64, u32)>>,
+    /// The blobs that the payloads of others mention.
+    pub foreign: BTreeSet<Digest>,
+    /// The requests in which an earlier release has stored their questions, reasons or warnings.
+    pub plain: BTreeSet<u64>,
     /// Tasks from this number on have not been looked at.
     next: u64,
 }
@@ -61,12 +73,15 @@ impl Runs {
         }
     }
 
-    /// Whether a push asks for one of them. It may have been refused, or lie before the oldest checkpoint.
+    /// Whether a push or a cancel asks for one of them. It may have been refused, or lie before the oldest checkpoint.
     fn is_asked_for(&self, recorded: &Recorded<'_>, declared: &Declared<'_>) -> bool {
         let (parent, account, labels) = match (recorded.commands().get(declared.command), declared.item) {
             (Some(Command::Queue(queue::Command::Push(it))), _) => (it.parent, it.account, &it.labels),
             (Some(Command::Queue(queue::Command::PushAll(all))), Some((_, nth))) => {
                 (all.tasks[nth].parent, all.tasks[nth].account, &all.tasks[nth].labels)
+            }
+            (Some(Command::Queue(queue::Command::Cancel(it))), _) => {
+                return it.tasks.iter().any(|task| self.tasks.contains(&task.0));
             }
             _ => return false,
         };
@@ -79,14 +94,65 @@ impl Runs {
     }
 
     /// The ordinals of their payloads in a request.
-    pub fn ordinals(&self, recorded: &Recorded<'_>, request: &LoggedRequest) -> Vec<u32> {
+    pub fn ordinals(&mut self, recorded: &Recorded<'_>, request: &LoggedRequest) -> Vec<u32> {
         let replies = std::cell::LazyCell::new(|| replies(request));
-        let is_ours = |it: &&Declared<'_>| {
-            task_of(it, || replies.get(it.command)).is_some_and(|task| self.tasks.contains(&task))
-                || self.is_asked_for(recorded, it)
-        };
-        recorded.declared().iter().filter(is_ours).map(|it| it.payload.ordinal).collect()
+        let is_sent = sender(recorded).is_some_and(|task| self.tasks.contains(&task.0));
+        let mut ordinals = Vec::new();
+        for it in recorded.declared() {
+            let command = recorded.commands().get(it.command).filter(|_| is_sent && !it.is_deferred);
+            let (is_said, state) = match command {
+                Some(Command::Mail(_) | Command::Topic(_)) => (true, None),
+                Some(Command::Journal(journal::Command::Append(journal::Append { journal, .. }))) => {
+                    let is_said = CONVERSATIONS.iter().any(|category| journal.starts_with(category));
+                    (is_said, Some(format!("the journal `{journal}`")))
+                }
+                Some(Command::Kv(kv::Command::Put(put))) => (false, Some(format!("the key `{}`", put.key))),
+                _ => (false, None),
+            };
+            if is_said
+                || task_of(&it, || replies.get(it.command)).is_some_and(|task| self.tasks.contains(&task))
+                || self.is_asked_for(recorded, &it)
+            {
+                ordinals.push(it.payload.ordinal);
+                continue;
+            }
+            self.foreign.extend(it.payload.blobs);
+            if let Some(name) = state.filter(|_| it.payload.bytes.is_some()) {
+                self.state.entry(name).or_default().push((request.index, it.payload.ordinal));
+            }
+        }
+        ordinals
     }
+
+    /// Notes a request of an earlier release if it has their questions, reasons or warnings.
+    pub fn note_plain(&mut self, recorded: &Recorded<'_>, index: u64) {
+        use queue::Command::{Annotate, Cancel, Fail, Park, Suspend, Throttle};
+        let has = |task: &Serial| self.tasks.contains(&task.0);
+        let is_ours = |command: &Command<'_>| match command {
+            Command::Queue(Cancel(it)) => it.tasks.iter().any(has),
+            Command::Queue(
+                Annotate(queue::Annotate { task, .. })
+                | Fail(queue::Fail { task, .. })
+                | Park(queue::Park { task, .. })
+                | Suspend(queue::Suspend { task, .. })
+                | Throttle(queue::Throttle { task, .. }),
+            ) => has(task),
+            _ => false,
+        };
+        if recorded.all_commands().any(is_ours) && recorded.has_plain_text() {
+            self.plain.insert(index);
+        }
+    }
+}
+
+/// The task whose program has sent a request: it names the task, has one of its keys, or is carried out under its fence.
+fn sender(recorded: &Recorded<'_>) -> Option<Serial> {
+    let fenced = recorded.commands().iter().find_map(|command| match command {
+        Command::Queue(queue::Command::Extend(it)) => Some(it.task),
+        Command::Queue(queue::Command::Finish(it)) => Some(it.task),
+        _ => None,
+    });
+    recorded.envelope.parent.or_else(|| task_of_key(recorded.envelope.key?)).or(fenced)
 }
 
 #[cfg(test)]

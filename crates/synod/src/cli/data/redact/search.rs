@@ -8,6 +8,7 @@
 //! The search for a numbered thing begins at the last checkpoint before it was made.
 //! After damage, a search goes on at the next checkpoint, whose state tells the places in between.
 
+use super::blobs::Mentioned;
 use super::dropped::Dropped;
 use super::runs::Runs;
 use super::stays::Stays;
@@ -21,12 +22,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::Path;
 use synod_core::catalogue::Spec;
+use synod_core::codec::Reader;
 use synod_core::entry::{Entry, Payload};
 use synod_core::fold::Fold;
 use synod_core::history::Recorded;
 use synod_core::ids::{Index, Serial};
-use synod_core::machines::{Command, journal, queue};
+use synod_core::machines::{Command, journal};
 use synod_core::parts::Part;
+use synod_core::rules::Rules;
 
 /// How much of a payload is printed, in characters.
 const SHOWN: usize = 60;
@@ -95,12 +98,32 @@ pub struct Findings {
     pub stopped: BTreeSet<u64>,
     /// Other tasks that they have led to, which have replaced the label.
     pub relabelled: BTreeSet<u64>,
-    /// The blobs that their payloads mention, and whether each is the large result of a step.
+    /// The keys and journals that they have written, with the indexes and ordinals of those payloads.
+    pub state: BTreeMap<String, Vec<(u64, u32)>>,
+    /// The requests in which an earlier release has stored their questions, reasons or warnings.
+    pub plain_requests: BTreeSet<u64>,
+    /// Those of them that still show such a text.
+    pub plain_tasks: Vec<u64>,
+    /// The blobs that their payloads mention, and whether each is theirs alone.
     pub blobs: BTreeMap<String, bool>,
     /// Up to this index, the log does not tell what deleted things a request has made.
     pub unexplained: Option<u64>,
     /// The indexes that were not searched, and the damage that begins there.
     pub unread: Vec<(RangeInclusive<u64>, String)>,
+}
+
+impl Findings {
+    /// Selects what the tasks have written into keys and journals too.
+    pub fn take_state(&mut self) {
+        for (name, places) in std::mem::take(&mut self.state) {
+            self.requests.extend(places.into_iter().map(|(index, ordinal)| Found {
+                index,
+                ordinals: vec![ordinal],
+                lines: vec![format!("index {index}: {}", show::harmless(&name))],
+                outside: Vec::new(),
+            }));
+        }
+    }
 }
 
 struct Search<'s> {
@@ -114,7 +137,9 @@ struct Search<'s> {
     /// Those whose requests it has searched.
     seen: BTreeSet<(Index, u32)>,
     found: BTreeMap<u64, Found>,
-    blobs: BTreeMap<[u8; 32], bool>,
+    blobs: Mentioned,
+    /// The payloads of transcripts, by the task that has sent them.
+    transcribed: Vec<(Serial, u64, u32)>,
     unread: Vec<(RangeInclusive<u64>, String)>,
 }
 
@@ -158,9 +183,10 @@ fn pass(
         Some(start) => Replay::after(dir, log, start)?,
         None => Replay::whole(dir, log)?,
     };
-    let (seen, found, blobs, unread) = Default::default();
+    let (seen, found, blobs, transcribed, unread) = Default::default();
     let (runs, dropped) = (Runs::of(which), Dropped::new(dir, which)?);
-    let mut search = Search { which, runs, stays, has_files, dropped, places, seen, found, blobs, unread };
+    let mut search =
+        Search { which, runs, stays, has_files, dropped, places, seen, found, blobs, transcribed, unread };
     let base = (replay.base > 0 && left_out.is_none()).then(|| replay.fold.index().0);
     if let Some(index) = base {
         checkpoints(dir, |position| position < replay.base).for_each(|(fold, _)| search.state(&fold));
@@ -274,12 +300,16 @@ impl Search<'_> {
     fn entry(&mut self, entry: &Entry<'_>, requests: &[LoggedRequest], fold: &Fold) {
         self.stays.iter_mut().for_each(|stays| stays.search(entry, requests, fold));
         self.runs.iter_mut().for_each(|runs| runs.follow(fold));
+        let is_old = Rules::of(entry.header.fold_version.into()).is_some_and(|it| !it.has_erasable_texts());
         // The first request holds the secret for salts, which is never shown.
-        for (from, request) in
-            entry.requests().zip(requests).filter(|(from, it)| from.payloads() > 0 && it.index > 1)
-        {
+        let is_read = |from: &Reader<'_>, index: u64| (from.payloads() > 0 || is_old) && index > 1;
+        for (from, request) in entry.requests().zip(requests).filter(|(from, it)| is_read(from, it.index)) {
             let Some(recorded) = Recorded::read(from, entry.header.time) else { continue };
-            let mut ordinals = match &self.runs {
+            self.runs
+                .iter_mut()
+                .filter(|_| is_old)
+                .for_each(|runs| runs.note_plain(&recorded, request.index));
+            let mut ordinals = match &mut self.runs {
                 Some(runs) => runs.ordinals(&recorded, request),
                 None => self.which.ordinals(request.index, &recorded, request),
             };
@@ -287,7 +317,11 @@ impl Search<'_> {
             ordinals.extend(self.places.range((index, 0)..=(index, u32::MAX)).map(|place| place.1));
             if !ordinals.is_empty() {
                 self.complete(&recorded, &mut ordinals);
+                self.blobs.note(index, from.rest(), &recorded, &ordinals);
                 self.add(&recorded, index, &ordinals);
+                let entries = recorded.declared().into_iter().filter(|it| it.spec.verb == "annotate");
+                self.transcribed
+                    .extend(entries.filter_map(|it| Some((it.task?, index.0, it.payload.ordinal))));
                 self.places.extend(ordinals.iter().map(|ordinal| (index, *ordinal)));
                 self.seen.extend(ordinals.iter().map(|ordinal| (index, *ordinal)));
             }
@@ -295,26 +329,15 @@ impl Search<'_> {
         self.dropped.follow(requests);
     }
 
-    /// Adds what belongs to some payloads: the metadata of an event, and the blobs of a run.
-    fn complete(&mut self, recorded: &Recorded<'_>, ordinals: &mut Vec<u32>) {
+    /// Adds the metadata of an event to its data.
+    fn complete(&self, recorded: &Recorded<'_>, ordinals: &mut Vec<u32>) {
         for command in recorded.commands() {
-            match (command, self.which) {
-                (Command::Journal(journal::Command::Append(append)), Which::Journal(..)) => {
-                    let event = append.events.iter().find(|event| ordinals.contains(&event.data.ordinal));
-                    ordinals.extend(event.and_then(|event| Some(event.metadata?.ordinal)));
-                }
-                (Command::Queue(queue::Command::Step(step)), _)
-                    if step.form == Some(queue::StepForm::Blob) =>
-                {
-                    let result = step.result.filter(|it| ordinals.contains(&it.ordinal));
-                    self.blobs.extend(result.iter().flat_map(|it| it.blobs).map(|hash| (*hash, true)));
-                }
-                _ => {}
+            if let (Command::Journal(journal::Command::Append(append)), Which::Journal(..)) =
+                (command, self.which)
+            {
+                let event = append.events.iter().find(|event| ordinals.contains(&event.data.ordinal));
+                ordinals.extend(event.and_then(|event| Some(event.metadata?.ordinal)));
             }
-        }
-        let ours = recorded.declared().into_iter().filter(|it| ordinals.contains(&it.payload.ordinal));
-        for hash in ours.flat_map(|it| it.payload.blobs) {
-            self.blobs.entry(*hash).or_default();
         }
     }
 
@@ -378,7 +401,17 @@ impl Search<'_> {
         }
     }
 
+    /// Leaves out the messages that their transcripts have from earlier turns, if those are kept.
+    fn spare_earlier_turns(&mut self, fold: &Fold) {
+        let Some(runs) = &self.runs else { return };
+        let is_other = |task: Serial| !runs.tasks.contains(&task.0) && fold.machines.queue.has(task);
+        for (_, index, ordinal) in self.transcribed.iter().filter(|it| is_other(it.0)) {
+            self.found.get_mut(index).into_iter().for_each(|found| found.remove(*ordinal));
+        }
+    }
+
     fn end(mut self, fold: &Fold, base: Option<u64>) -> Findings {
+        self.spare_earlier_turns(fold);
         self.spare_relabelled(fold);
         let shared = self.spare_shared(fold);
         let mut requests: Vec<Found> = self.found.into_values().collect();
@@ -394,7 +427,7 @@ impl Search<'_> {
             }
         }
         requests.retain(|one| !one.ordinals.is_empty());
-        let Runs { tasks, relabelled, .. } = self.runs.unwrap_or_default();
+        let Runs { tasks, relabelled, state, foreign, plain, .. } = self.runs.unwrap_or_default();
         let tasks: Vec<u64> = tasks.into_iter().collect();
         let unfinished: Vec<u64> =
             tasks.iter().copied().filter(|task| fold.machines.queue.is_unfinished(Serial(*task))).collect();
@@ -416,12 +449,9 @@ impl Search<'_> {
         let owing = needing.chain(tasks.iter().chain(&readers).filter(owes)).copied().collect();
         let others = readers.into_iter().filter(|task| !is_ours(&Serial(*task)));
         let (readers, stopped) = others.partition(|task| fold.machines.queue.is_unfinished(Serial(*task)));
-        let blobs = self
-            .blobs
-            .iter()
-            .filter(|(hash, _)| !tasks.is_empty() && synod_core::content::meant(hash).is_none())
-            .map(|(hash, is_own)| (synod_core::content::name(hash).to_string(), *is_own))
-            .collect();
+        let blobs = self.blobs.named(fold, &tasks, &requests, &foreign);
+        let plain_tasks =
+            tasks.iter().copied().filter(|it| fold.machines.queue.keeps_plain_texts(Serial(*it))).collect();
         let unexplained =
             base.filter(|_| !matches!(self.which, Which::Containing(_) | Which::Index(..) | Which::Key(_)));
         let has_turns = tasks.iter().any(|task| fold.machines.queue.is_turn(Serial(*task)));
@@ -438,6 +468,9 @@ impl Search<'_> {
             readers,
             stopped,
             relabelled,
+            state,
+            plain_requests: plain,
+            plain_tasks,
             blobs,
             unexplained,
             unread: self.unread,

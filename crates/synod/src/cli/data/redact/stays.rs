@@ -24,6 +24,7 @@ use synod_core::codec::{Malformed, Reader, Wire};
 use synod_core::content::Piece;
 use synod_core::entry::{self, Entry, Envelope, Payload};
 use synod_core::fold::Fold;
+use synod_core::history::Recorded;
 use synod_core::ids::Revision;
 use synod_core::record::{Field, Kind, Record};
 
@@ -49,13 +50,15 @@ pub struct Stays {
     requests: Vec<Stay>,
     /// The shared texts that contained it after their last edit.
     texts: BTreeSet<String>,
+    /// Whether one of the requests is of an earlier release, and has it in a field that is a payload today.
+    is_old: bool,
 }
 
 impl Stays {
     /// Begins a search in the space with this log.
     pub fn new(log: &Path, text: &[u8]) -> Stays {
         let space = log.parent().unwrap_or(log).to_owned();
-        Stays { space, text: text.to_owned(), requests: Vec::new(), texts: BTreeSet::new() }
+        Stays { space, text: text.to_owned(), requests: Vec::new(), texts: BTreeSet::new(), is_old: false }
     }
 
     /// Searches the requests of an entry; `fold` is the state after it.
@@ -67,6 +70,7 @@ impl Stays {
                 fields.push("the shared text after this edit".to_owned());
             }
             if !fields.is_empty() {
+                self.is_old |= Recorded::read(from, entry.header.time).is_some_and(|it| it.has_plain_text());
                 self.requests.push(Stay { index: request.index, command: request.command.clone(), fields });
             }
         }
@@ -90,6 +94,11 @@ impl Stays {
             }
         }
         is_new
+    }
+
+    /// Whether it stays in a question, a reason or a warning of an earlier release.
+    pub fn is_old(&self) -> bool {
+        self.is_old
     }
 
     /// Notes a redaction that was just made: its reason is no payload either.

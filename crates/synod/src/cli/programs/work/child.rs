@@ -7,7 +7,7 @@
 use crate::cli::common::process::{Reach, signal_all};
 use crate::cli::common::watchdog::{self, Watched};
 use crate::cli::programs::step::{Branches, LATE};
-use rustix::process::{Pid, Signal, test_kill_process_group};
+use rustix::process::{Signal, test_kill_process_group};
 use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
 use std::path::PathBuf;

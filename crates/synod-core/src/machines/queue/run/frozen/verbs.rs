@@ -16,15 +16,16 @@ impl Queues {
         out: &mut Out,
     ) -> Verdict {
         let lease = self.held_lease(cx, fail.task, fail.fence, "fail")?;
-        let reason = fail.reason.unwrap_or("failed without a reason");
-        let is_asked = self.awaits_more_descendants(fail, cx.settings.rules());
+        let said = fail.reason.map(|reason| self.say(cx, fail.task, reason));
+        let reason = said.as_deref().unwrap_or("failed without a reason");
+        let is_asked = self.awaits_more_descendants(fail.task, reason, cx.settings.rules());
         let (outage, fatal) = (fail.outage || is_asked.is_some(), fail.fatal || is_asked == Some(false));
         let fail = &Fail { outage, fatal, ..fail.clone() };
         let mut sequel = self.sequel_v34(fail);
         if fail.reject {
             sequel = Sequel::Fatal;
             if let Some(call) = self.tables.calls.edit(fail.task) {
-                call.rejection = Some(fail.reason.unwrap_or_default().into());
+                call.rejection = Some(said.clone().unwrap_or_default());
             }
         }
         let unhandled = unhandled(fail);
@@ -83,11 +84,12 @@ impl Queues {
             if self.reaches_revived(cx, task, cancel.selected_by) {
                 spared.extend(self.cancel_revived_v34(task, cx.now(), cx.settings, out));
             }
-            let row = self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
+            let row = *self.tables.tasks.get(task).ok_or_else(|| self.no_task(cx.caller.agent, task))?;
+            let reason = cancel.reason.map(|reason| self.say(cx, task, reason));
             if row.state.ended() {
                 let is_dead = row.state == State::Dead;
                 if is_dead && !cancel.force && cancel.replaced_by.is_none() {
-                    self.cancel_dead_v34(cx, task, cancel);
+                    self.cancel_dead_v34(cx, task, cancel, reason.as_deref());
                 }
                 reply.ended.push(task);
             } else if self.matter(task).is_some_and(|matter| matter != Matter::Task) && cx.rank == Rank::Agent
@@ -96,11 +98,11 @@ impl Queues {
                     "task {task} is a question for people, and only a person or an admin may cancel it"
                 )));
             } else if !cancel.force && cancel.replaced_by.is_none() {
-                let goes_on = self.cancel_tree(task, cancel.reason, cx.now(), cx.settings, out);
+                let goes_on = self.cancel_tree(task, reason.as_deref(), cx.now(), cx.settings, out);
                 reply.compensating.extend(goes_on.then_some(task));
                 reply.tasks.push(task);
             } else {
-                self.cancel_at_once(cx, task, cancel.reason, out);
+                self.cancel_at_once(cx, task, reason.as_deref(), out);
                 reply.tasks.push(task);
                 if let Some(next) = cancel.replaced_by {
                     self.check_successor(cx, task, next)?;
@@ -118,8 +120,7 @@ impl Queues {
     /// Keeps the cancel of a dead run that has undone nothing, so that a retry compensates.
     ///
     /// A child does not keep it if its parent has sent the cancel, or has made up for it.
-    fn cancel_dead_v34(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>) {
-        let reason = cancel.reason;
+    fn cancel_dead_v34(&mut self, cx: &Context<'_>, task: Serial, cancel: &Cancel<'_>, reason: Option<&str>) {
         let is_withdrawn = !self.is_own_child(cx, task);
         let is_selected =
             (cancel.selected_by.is_some() || is_withdrawn) && self.left_behind_by(task).is_none();

@@ -12,8 +12,8 @@ pub(super) const LOST_ANSWER: &str = "may have lost only its answer";
 pub(super) const CUT_OFF: &str = "a restart has cancelled unfinished children";
 pub(super) const UNFOLLOWED: &str =
     "no step has followed its cancel; if the cancel has stopped a compensation, make those steps `shielded`";
-/// In the warnings of the workers about a replay that has left its records.
-const DEPARTED: [&str; 2] = ["must be deterministic", "without the recorded"];
+/// In the warnings about a reopened failure, and in those of the workers about a replay that has left its records.
+pub(in super::super) const FORCED: [&str; 3] = [REOPENED, "must be deterministic", "without the recorded"];
 
 /// From this `restarts` on, a reopened failure stands for a result that an operator has forgotten.
 pub(in super::super) const FORGOTTEN: u64 = 1 << 31;
@@ -32,8 +32,7 @@ pub(super) fn item(name: &str) -> String {
 
 /// Whether no replay can follow all records of a run.
 pub(in super::super) fn was_forced(course: &Course) -> bool {
-    let says_so =
-        |warning: &str| warning.contains(REOPENED) || DEPARTED.iter().any(|it| warning.contains(it));
+    let says_so = |warning: &str| FORCED.iter().any(|it| warning.contains(it));
     course.is_forced || course.warnings.iter().any(|it| says_so(it))
 }
 
