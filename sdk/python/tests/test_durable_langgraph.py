@@ -234,11 +234,11 @@ def test_tasks_continue_the_thread_of_a_conversation(client: Client) -> None:
 
 
 def test_an_erased_turn_leaves_its_thread_with_all_that_builds_on_it(client: Client) -> None:
-    graph = parallel(turn=lambda state: {"log": [len(state["log"])]}).compile(Checkpointer(client))
+    graph = parallel(turn=lambda state: {"log": [len(state["log"])]})
     config = {"configurable": {"thread_id": "chat"}}
-    turns = [play(client, logging(graph, config))[1] for _ in range(3)]
+    turns = [play(client, logging(graph.compile(), config))[1] for _ in range(3)]
     command(client, *REDACT, "--task", turns[1].task).check_returncode()
-    assert graph.invoke({"log": []}, config)["log"] == [0, 1]
+    assert graph.compile(Checkpointer(client)).invoke({"log": []}, config)["log"] == [0, 1]
 
 
 def test_a_node_without_steps_runs_once(client: Client) -> None:
