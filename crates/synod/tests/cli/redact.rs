@@ -133,23 +133,18 @@ fn the_files_of_another_node_select_nothing() {
 }
 
 #[test]
-fn a_redacted_blob_is_stored_again_only_after_it_is_deleted() {
+fn a_redacted_blob_is_readable_once_it_is_stored_again() {
     let house = House::open();
-    std::fs::write(house.path().join("file"), "secret").unwrap();
-    let stored = house.ask("blob put file");
-    let blob = stored["blob"].as_str().unwrap();
-    assert_eq!(house.ask("blob put --content secret")["fresh"], false);
-    house.ask(&format!("redact --blob {blob} --reason leaked --yes"));
-    for said in [
-        house.run(&["blob", "put", "file"]),
-        house.fed(&["blob", "put", "-"], b"secret"),
-        house.run(&["blob", "put", "--content", "secret"]),
-    ] {
-        assert!(said.exit == 3 && said.out.is_empty() && said.err.contains("synod blob delete"), "{said:?}");
+    // One request, and an upload in parts.
+    for content in ["secret".to_owned(), "secret".repeat(400_000)] {
+        std::fs::write(house.path().join("file"), &content).unwrap();
+        let stored = house.ask("blob put file");
+        let blob = stored["blob"].as_str().unwrap();
+        house.ask(&format!("redact --blob {blob} --reason leaked --yes"));
+        assert_eq!(house.run(&["blob", "get", blob]).exit, 3);
+        house.ask("blob put file");
+        assert!(house.run(&["blob", "get", blob]).out == content);
     }
-    house.json(&["blob", "delete", blob]);
-    assert_eq!(house.ask("blob put file")["fresh"], true);
-    assert_eq!(house.run(&["blob", "get", blob]).out, "secret");
 }
 
 #[test]

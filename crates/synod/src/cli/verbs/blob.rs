@@ -7,7 +7,6 @@
 use super::{verb, words};
 use crate::cli::common::args::{Typed, flag, option, word};
 use crate::cli::common::exit::{Exit, Failure};
-use crate::cli::common::pages::parse;
 use crate::cli::common::place::Place;
 use crate::cli::common::process::unless_interrupted;
 use crate::cli::grammar;
@@ -17,7 +16,6 @@ use std::fs::File;
 use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use synod_client::verbs::blob::{Parts, SealReply};
 use synod_client::{About, Space, Stored};
 
 /// The shortest time between two updates of the progress line.
@@ -49,7 +47,7 @@ pub async fn put_content(place: &Place, matches: &ArgMatches) -> Result<Exit, Fa
     let (body, space) =
         (words::object(spec, matches)?, super::own_task::space(place, "blob.put", matches).await?);
     let reply = verb::guarded(&space, spec, matches)?.body(body).send().await?;
-    answer(place, &space, &reply).await
+    verb::answer(place, spec, &reply)
 }
 
 /// Stores a file.
@@ -78,34 +76,7 @@ pub async fn put(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         return Err(other(&space, &stored).await);
     }
     let reply = json!({"blob": stored.blob, "size": stored.size, "fresh": stored.fresh});
-    answer(place, &space, &reply.to_string()).await
-}
-
-/// Prints the reply to a put. A blob that existed keeps its bytes, so the put has failed if those were redacted.
-async fn answer(place: &Place, space: &Space, reply: &str) -> Result<Exit, Failure> {
-    let SealReply { blob, fresh, .. } = parse(reply)?;
-    if !fresh && is_redacted(space, &blob).await? {
-        return Err(Failure::nothing(format!(
-            "gone: {blob} was redacted and cannot be read; to store it again, first run: synod blob delete {blob}"
-        )));
-    }
-    verb::answer(place, grammar::spec("blob", "put"), reply)
-}
-
-/// Whether any part of a blob was redacted; false if the caller may not read it.
-async fn is_redacted(space: &Space, blob: &str) -> Result<bool, Failure> {
-    let mut next = Some(0);
-    while next.is_some() {
-        let page = match space.send(&Parts { blob: blob.into(), offset: next, limit: None }).await {
-            Err(error) if error.is("denied") => break,
-            page => page?,
-        };
-        if page.parts.iter().any(|part| part.redacted) {
-            return Ok(true);
-        }
-        next = page.next;
-    }
-    Ok(false)
+    verb::answer(place, grammar::spec("blob", "put"), &reply.to_string())
 }
 
 /// The stored file does not have the hash that was expected.

@@ -54,8 +54,11 @@ class Checkpointer(BaseCheckpointSaver):
         """The pieces of the journals that were read last. A graph reads its thread before it writes."""
 
     def _client(self) -> Client:
-        held = running.get()
-        return self._given or (held._client if held else self._default)
+        if self._given or not (held := running.get()):
+            return self._given or self._default
+        client = held._client._derived()
+        client._task = held.id  # Its events are erased with the task.
+        return client
 
     def _append(self, config: Config, kind: str, index: dict[str, Any], values: Sequence[Any]) -> None:
         thread, namespace = str(config["configurable"]["thread_id"]), config["configurable"].get("checkpoint_ns", "")
