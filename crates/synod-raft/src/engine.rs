@@ -312,6 +312,10 @@ impl Group for Engine {
         locked(&self.queue).stored = before;
     }
 
+    fn trimmed(&self, before: u64) {
+        locked(&self.queue).trimmed = before;
+    }
+
     fn cramp(&self, is_cramped: bool) {
         self.seen.is_cramped.store(is_cramped, SeqCst);
     }

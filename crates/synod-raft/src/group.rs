@@ -28,6 +28,9 @@ pub trait Group: Send + Sync {
     /// Tells the group that the space's log has all entries before this index durably.
     fn stored(&self, before: u64);
 
+    /// Tells the group that the space's log has trimmed the entries before this index, so that no erasure can name them.
+    fn trimmed(&self, _before: u64) {}
+
     /// Tells the group whether the space's log lacks room.
     fn cramp(&self, is_cramped: bool);
 

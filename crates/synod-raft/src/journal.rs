@@ -11,10 +11,11 @@
 //! - Memory and disk contain the same entries: those after `kept`.
 //! - An entry is not handed to the space before it is flushed here, so the space's log never has more than the journal.
 
+mod erasure;
 mod members;
 
 use crate::notes::Note;
-use crate::types::{Entry, LogId, Payload, Proposal, StoredMembership, Types, Vote};
+use crate::types::{Entry, LogId, Payload, StoredMembership, Types, Vote};
 use crate::{Wake, locked};
 use openraft::storage::{IOFlushed, LogState, RaftLogStorage};
 use openraft::{LogIdOptionExt as _, RaftLogReader};
@@ -169,6 +170,11 @@ impl State {
         self.is_full
     }
 
+    /// The index of the oldest entry that was not removed.
+    pub(crate) fn first(&self) -> u64 {
+        self.first
+    }
+
     /// The size of all entries in memory.
     pub fn bytes(&self) -> usize {
         self.bytes
@@ -218,9 +224,6 @@ enum Done {
 }
 
 type Work = Box<dyn FnOnce(&mut dyn Log) -> Result<(), Fault> + Send>;
-
-/// Returns an entry without what has to be erased; `None` if it contains nothing of that.
-pub type Edit<'e> = &'e (dyn Fn(&[u8]) -> Option<Vec<u8>> + Sync);
 
 /// The journal as openraft uses it. Clones are the same journal.
 #[derive(Clone)]
@@ -353,53 +356,6 @@ impl Journal {
         let vote = if own < least { least } else { own }.map(Note::Vote);
         let notes = vote.into_iter().chain([Note::Cut(None), Note::Kept(last, members)]).collect();
         self.save(notes).await
-    }
-
-    /// Replaces entries in memory and on the disk, and overwrites the old bytes. Blocks; `pace` may sleep after each write.
-    pub fn erase(&self, edit: Edit<'_>, pace: synod_log::rewrite::Pace<'_>) -> Result<(), Fault> {
-        // The engine needs the lock, so the entries are searched without it. They share their bytes.
-        let entries = self.state().entries.clone();
-        for Entry { log_id, payload } in entries {
-            if let Payload::Normal(proposal) = payload
-                && let Some(rest) = edit(&proposal.0)
-            {
-                self.state().replace(Entry { log_id, payload: Payload::Normal(Proposal(rest.into())) });
-            }
-        }
-        let note = |bytes: &[u8]| match Note::decode(bytes)? {
-            Note::Entry(Entry { log_id, payload: Payload::Normal(proposal) }) => {
-                let payload = Payload::Normal(Proposal(edit(&proposal.0)?.into()));
-                Some(Note::Entry(Entry { log_id, payload }).encode())
-            }
-            _ => None,
-        };
-        let mut rewriter = self.with_log(|log| log.turn().map(|()| log.rewriter()))?;
-        for part in rewriter.parts()? {
-            let Some(draft) = rewriter.rewrite(&part, &mut |_, bytes| note(bytes), pace)? else { continue };
-            let waste = match draft.changed {
-                // A recycled file may have older entries behind its own.
-                0 if !part.recycled => draft.discard(),
-                _ => self.with_log(|log| log.adopt(draft))?.waste,
-            };
-            waste.wipe(pace)?;
-        }
-        self.with_log(|log| log.shed())?.wipe(pace)
-    }
-
-    /// Runs short work on the log, on the thread that owns it.
-    fn with_log<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(&mut dyn Log) -> Result<T, Fault> + Send + 'static,
-    ) -> Result<T, Fault> {
-        let (done, result) = mpsc::channel();
-        let work = move |log: &mut dyn Log| {
-            let did = work(log);
-            let fatal = did.as_ref().err().filter(|fault| fault.is_fatal()).cloned();
-            let _ = done.send(did);
-            fatal.map_or(Ok(()), Err)
-        };
-        self.record(Vec::new(), Done::Log(Box::new(work))).map_err(|_| Fault::Closed)?;
-        result.recv().map_err(|_| Fault::Closed)?
     }
 
     async fn save(&self, notes: Vec<Note>) -> io::Result<()> {

@@ -21,6 +21,8 @@ pub struct Queue {
     pub taken: u64,
     /// The index after the newest entry that is durable in the space's log.
     pub stored: u64,
+    /// The index of the oldest entry that the space's log still has.
+    pub trimmed: u64,
 }
 
 /// The state machine. Clones share the queue.

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 
 /// Bytes of entries that the journal keeps for members that are behind. A member further behind copies the space's files.
 const RETAIN: usize = 64 << 20;
-/// While all members are well, the journal keeps only the entries of this time, but at least this many bytes.
+/// While all members are well, the journal keeps only the entries of this time, but at least this many bytes of those that the log has not trimmed.
 const RECENT: (Duration, usize) = (Duration::from_secs(30), 256 << 10);
 /// The interval of heartbeats in an idle space. They carry its time, and find a follower that has lost entries.
 const IDLE: Duration = Duration::from_secs(10);
@@ -265,9 +265,11 @@ impl Timers {
         if self.aged.0.elapsed() > RECENT.0 {
             let (_, old) = std::mem::replace(&mut self.aged, (Instant::now(), view.committed));
             let is_well = |id: u64| contacts.of(id).steady > RECENT.0 * 2 && !contacts.of(id).about.is_stuck;
-            if bytes > RECENT.1 * 2 && view.members.nodes().all(|(id, _)| is_well(*id)) {
+            let recent = if bytes > RECENT.1 * 2 { self.journal.state().newest(RECENT.1) } else { 0 };
+            let wanted = recent.max(crate::locked(&self.queue).trimmed);
+            if wanted > self.journal.state().first() && view.members.nodes().all(|(id, _)| is_well(*id)) {
                 let needed = view.matched.values().copied().min().unwrap_or(old).min(old);
-                before = before.max(needed.min(self.journal.state().newest(RECENT.1)));
+                before = before.max(needed.min(wanted));
             }
         }
         let stored = crate::locked(&self.queue).stored;

@@ -1,6 +1,7 @@
 //! Random work on a journal, which is opened again after crashes and must then have the same content.
 
 use super::*;
+use crate::types::Proposal;
 use futures_util::FutureExt;
 use openraft::vote::RaftLeaderId;
 use std::path::Path;
@@ -102,4 +103,27 @@ fn an_empty_journal_keeps_the_vote_and_the_last_removed_entry() {
         let (reopened, _) = open(&disk.after_crash(Survival::Nothing));
         assert_eq!(content(&reopened), (Some(Vote::new(3, 1)), Some(id(3, index)), Vec::new()));
     }
+}
+
+#[test]
+fn an_erasure_tells_removed_entries_from_the_others() {
+    let disk = SimulatedDisk::new();
+    let (mut journal, mut writer) = open(&disk);
+    let entry =
+        |index| Entry { log_id: id(1, index), payload: Payload::Normal(Proposal(vec![index as u8].into())) };
+    journal.append((0..4).map(entry), IOFlushed::noop()).now_or_never().unwrap().unwrap();
+    journal.purge(id(1, 1)).now_or_never().unwrap().unwrap();
+    let (before, removed) = (content(&journal), Mutex::new(Vec::new()));
+    let edit = |bytes: &[u8], is_removed: bool| {
+        locked(&removed).extend(bytes.first().filter(|_| is_removed).copied());
+        is_removed.then(Vec::new)
+    };
+    std::thread::scope(|scope| {
+        let erasing = scope.spawn(|| journal.erase(&edit, &mut |_| {}).unwrap());
+        while !erasing.is_finished() {
+            assert!(writer.work().unwrap());
+        }
+    });
+    assert_eq!(*locked(&removed), [0, 1]);
+    assert_eq!(content(&open(&disk.after_crash(Survival::Nothing)).0), before);
 }

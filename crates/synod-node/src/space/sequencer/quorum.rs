@@ -159,6 +159,7 @@ impl Sequencer for Quorum {
             (self.unflushed, self.unflushed_since) = (0, None);
         }
         self.engine.stored(log.durable().0.saturating_sub(self.base));
+        self.engine.trimmed(log.oldest().0.saturating_sub(self.base + 1));
         self.engine.cramp(self.is_short || !self.held_up.is_empty() || !log.has_room_for_work());
         Ok(log.tail())
     }

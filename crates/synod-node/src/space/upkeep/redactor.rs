@@ -245,8 +245,10 @@ impl Erasing {
             }
         }
         rewriting.shared.numbers.erasure_parts.set(0);
-        if let Some(journal) = rewriting.journal.as_ref().filter(|_| !hashes.is_empty()) {
-            journal.erase(&|bytes| entry::erase(bytes, goes), &mut pace)?;
+        if let Some(journal) = &rewriting.journal {
+            // The log may have trimmed a removed entry, and then tells no hashes of it.
+            journal
+                .erase(&|bytes, is_removed| entry::erase(bytes, |it| is_removed || goes(it)), &mut pace)?;
         }
         failed.map_or(Ok(()), Err)
     }
