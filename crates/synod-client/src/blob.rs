@@ -244,6 +244,7 @@ impl Blobs<'_> {
         about: &'a About,
     ) -> Boxed<'a, Result<Option<Upload>, Error>> {
         Box::pin(async move {
+            self.space.refuse_key("blob.put")?;
             let (blob, size) = (whole.map(|(blob, _)| blob.to_owned()), whole.map(|(_, size)| size));
             let About { media_type, name, keep_ms } = about.clone();
             let begin = blob::Begin { blob, size, media_type, name, keep_ms, part_bytes: None };

@@ -180,6 +180,12 @@ impl Space {
         Space { parent: Some(task), ..self.clone() }
     }
 
+    /// Fails if there is a request key, which this method cannot honour.
+    pub(crate) fn refuse_key(&self, method: &str) -> Result<(), Error> {
+        let text = || format!("`{method}` takes no request key; call it without `with_key`");
+        self.key.as_ref().map_or(Ok(()), |_| Err(Fault::Setup(text()).into()))
+    }
+
     /// The name of the agent, without its session.
     pub(crate) fn agent_name(&self) -> Option<&str> {
         self.agent.as_deref()?.split('@').next()
@@ -329,6 +335,7 @@ impl Agent {
     /// The same agent, for one command with a request key of your own.
     ///
     /// The node carries out a key once for each agent. So a process that was killed can begin again under the same name and send the same commands, and nothing is done twice.
+    /// Uploads, syncs, and the creation and drop of a table refuse a key, because each is several commands.
     pub fn with_key(&self, key: &str) -> Agent {
         Agent { space: Space { key: Some(key.into()), ..self.space.clone() } }
     }

@@ -95,6 +95,7 @@ impl Table {
 
     /// Creates the table unless it exists, with 2 to 1,024 shards; 64 by default. Needs the owner's token.
     pub async fn create(&self, shards: Option<u64>) -> Result<TableInfo, Error> {
+        self.space.refuse_key("dht.create")?;
         self.call("create", json!({"shards": shards})).await
     }
 
@@ -110,6 +111,7 @@ impl Table {
 
     /// Deletes the table with all keys and grants, and returns whether it existed. Needs the owner's token.
     pub async fn drop_table(&self) -> Result<bool, Error> {
+        self.space.refuse_key("dht.drop_table")?;
         Ok(self.call::<Value>("drop", json!({})).await?["dropped"] == true)
     }
 

@@ -118,6 +118,7 @@ impl Texts<'_> {
     /// If the node refuses an edit, for example because a text may not be that long, the edit stays in the copy, and the next call sends it again.
     /// A copy that is so old that the node no longer keeps its version is refused as `gone`: make a new one.
     pub async fn sync(&self, copy: &mut TextCopy) -> Result<Vec<Edit>, Error> {
+        self.space.refuse_key("text.sync")?;
         loop {
             let refused = self.push(copy).await?;
             // Also after a refusal, so that the copy does not become too old.

@@ -84,12 +84,6 @@ def test_a_plain_acquire_enters_the_blocks_of_its_space(client: Client) -> None:
     assert held.lock == plain.lock
 
 
-def test_a_key_of_the_client_is_not_used_to_renew_and_release(client: Client) -> None:
-    with client.with_options(key="once").lock.hold("n", ttl_ms=1_500), pytest.raises(synod.HeldError):
-        client.as_agent("wren").lock.acquire("n", wait_ms=2_000)
-    assert not client.lock.list().locks
-
-
 def test_tasks_of_two_workers_share_one_lock_without_failures(client: Client) -> None:
     def handle(task: synod.Task) -> None:
         with task.client.lock.hold("n", wait_ms=30_000):

@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { HeldError, SetupError, Synod, UnauthenticatedError } from "synod";
-import { play, spaces, working } from "./support/workers.js";
+import { spaces, working } from "./support/workers.js";
 
 const connect = spaces();
 
@@ -81,10 +81,6 @@ test("a plain acquire enters the blocks of its space, and `await using` one from
   await dispose();
 });
 
-test("a key of the client is not used to release", async () => {
-  await (await connect().synod.withOptions({ key: "once" }).lock.hold("n")).release();
-});
-
 test("tasks of two workers share one lock without failures", async (context) => {
   const { synod } = connect();
   await synod.kv.put("n", 0);
@@ -138,12 +134,6 @@ for (const stage of ["", "read"]) {
     assert.equal((await synod.queue.list("sub")).tasks.length, 2);
   });
 }
-
-test("two tasks can use the same key", async (context) => {
-  const { synod } = connect();
-  working(context, synod, async ({ client }) => (await client.withOptions({ key: "one" }).kv.increment("n")).value);
-  assert.deepEqual([(await play(synod)).result, (await play(synod)).result], [1, 2]);
-});
 
 test("a data directory never replaces a given token", async (context) => {
   const { data } = connect();

@@ -42,6 +42,7 @@ pub(super) fn boxed<'a>(space: &'a Space, copy: &'a mut DocCopy) -> Boxed<'a, Re
 }
 
 async fn sync(space: &Space, copy: &mut DocCopy) -> Result<Synced, Error> {
+    space.refuse_key("doc.sync")?;
     let answer = ask(space, copy).await?;
     let id = answer["id"].as_u64().ok_or_else(|| invalid("id"))?;
     declare(space, copy, &answer).await?;

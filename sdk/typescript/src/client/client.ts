@@ -38,7 +38,7 @@ import {
   Text,
   Topic,
 } from "./handles.js";
-import { checkTimeout, checking } from "./repeats.js";
+import { checkTimeout, checking, withoutKey } from "./repeats.js";
 import { Table, type TableInfo } from "./table.js";
 
 /** How long a stream that was open waits for a node that is away. */
@@ -220,11 +220,6 @@ export class Synod implements Caller {
   /** @internal Returns a client for calls that the SDK adds, which must not use the request key of the program. */
   withOwnKey(key: string | undefined): Synod {
     return new Synod({ ...this.options, key, workId: undefined, keysOf: "sdk" }, this.node);
-  }
-
-  /** @internal Returns a client for leases and uploads: a stored reply would name one that has ended. */
-  withoutKey(): Synod {
-    return this.options.key === undefined ? this : this.withOptions({ key: undefined });
   }
 
   /** @internal The request key, and what it belongs to. */
@@ -453,7 +448,7 @@ export class Synod implements Caller {
   /** Joins as an agent, so that others see that it is alive. Returns a client that acts as this agent until it is disposed: `await using heron = await synod.join("heron")`. */
   async join(name?: string, options: JoinOptions = {}): Promise<Session> {
     const speaker = name === undefined ? this : this.asAgent(name);
-    const { handle, ttlMs } = await speaker.withoutKey().agent.join(name, options);
+    const { handle, ttlMs } = await withoutKey(speaker, "join").agent.join(name, options);
     return new Session(this.asAgent(handle).options, this.node, ttlMs);
   }
 }

@@ -30,7 +30,7 @@ import { TypedQueue, type Waiting, awardResult, checkStart, orMissing, replyBody
 import type { Synod } from "./client.js";
 import type { DocCopy } from "./doc.js";
 import { type Holding, hold, lead } from "./holding.js";
-import { report, unlessFailed } from "./repeats.js";
+import { report, unlessFailed, withoutKey } from "./repeats.js";
 import { type Synced, sync } from "./sync.js";
 import { TextCopy, type TextStep } from "./text.js";
 
@@ -347,7 +347,7 @@ export class Blob extends blob.Blob<Synod> {
   /** Stores bytes of any length; text is stored as UTF-8. The reply has the name of the blob, which payloads can mention. */
   async store(content: Content, options: blob.BeginOptions = {}): Promise<blob.SealReply> {
     const chunks = typeof content === "object" && Symbol.asyncIterator in content ? content : [bytesOf(content)];
-    const begun = await this.caller.withoutKey().blob.begin(options);
+    const begun = await withoutKey(this.caller, "blob.store").blob.begin(options);
     const size = Math.max(1, Math.floor(PIECE / begun.partBytes)) * begun.partBytes;
     let offset = 0;
     for await (const { piece, isLast } of pieces(chunks, size)) {
@@ -393,8 +393,8 @@ async function* pieces(
 
 export class Doc extends doc.Doc<Synod> {
   /** Synchronises a copy with the node, in both directions. Safe to repeat after an interruption. Do not edit the copy until it is done. */
-  sync(copy: DocCopy): Promise<Synced> {
-    return sync(this.caller.withoutKey(), copy);
+  async sync(copy: DocCopy): Promise<Synced> {
+    return sync(withoutKey(this.caller, "doc.sync"), copy);
   }
 }
 

@@ -7,6 +7,7 @@ import type { CampaignOptions, CampaignReply } from "../verbs/election.js";
 import { HeldError } from "../verbs/errors.js";
 import type { AcquireOptions, AcquireReply } from "../verbs/lock.js";
 import type { Synod } from "./client.js";
+import { withoutKey } from "./repeats.js";
 
 /**
  * Something that is held: it is renewed until it is released, and its signal fires when it is lost.
@@ -30,7 +31,10 @@ export async function hold(
   names: string | string[],
   options: AcquireOptions,
 ): Promise<[Holding<AcquireReply>, Block]> {
-  const held = await client.withoutKey().lock.acquire(names, { ...options, separate: options.separate ?? true });
+  const held = await withoutKey(client, "lock.hold").lock.acquire(names, {
+    ...options,
+    separate: options.separate ?? true,
+  });
   const { lock, fence } = held;
   return holding({ client, lock, names: [names].flat().join(", ") }, held, {
     ttlMs: options.ttlMs,
@@ -48,7 +52,7 @@ export async function lead(
   election: string,
   options: CampaignOptions,
 ): Promise<[Holding<CampaignReply>, Block]> {
-  const agent = client.agentName ?? "";
+  const [own, agent] = [withoutKey(client, "election.lead"), client.agentName ?? ""];
   const outer = around(client).findLast((block) => block.election === election && block.client.agentName === agent);
   let { waitMs } = options;
   let pass: (() => void) | undefined;
@@ -66,9 +70,8 @@ export async function lead(
   }
   // After a question, a call of the task's client does not return.
   const forget = pass && handled(client)?.atHalt(pass);
-  const led = await client
-    .withoutKey()
-    .election.campaign(election, { ...options, waitMs })
+  const led = await own.election
+    .campaign(election, { ...options, waitMs })
     .finally(forget)
     .catch((error: unknown) => {
       pass?.();

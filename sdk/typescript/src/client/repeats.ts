@@ -3,7 +3,7 @@
 // The key of a command without one follows from the step, the verb and its position.
 // A repeat with other content then stops the task. A key that followed from the content would pay again.
 
-import { FatalError, Refusal, WithdrawnError } from "../errors.js";
+import { FatalError, Refusal, SetupError, WithdrawnError } from "../errors.js";
 import type { Step } from "../replay/step.js";
 import { stepAround, workAround } from "../transport/blocks.js";
 import { stringify } from "../values/json.js";
@@ -52,6 +52,23 @@ function steps({ work }: Synod): Step[] {
 /** @internal The key of the step from which the request key of a client is made. */
 export function stepKey(client: Synod): string | undefined {
   return steps(client).find((step) => client.keying.key?.includes(step.unreadKey))?.unreadKey;
+}
+
+/** @internal */
+export function refuseKey(client: Synod, method: string): void {
+  if (client.keying.key !== undefined)
+    throw new SetupError(`\`${method}\` takes no request key; call it on a client without one`);
+}
+
+/**
+ * @internal Returns the client for a method that no stored reply can stand in for, or refuses its request key.
+ *
+ * The key of a step only asks that a repeated step has no second effect, which these methods see to themselves.
+ */
+export function withoutKey(client: Synod, method: string): Synod {
+  if (stepKey(client)) return client.withOptions({ key: undefined });
+  refuseKey(client, method);
+  return client;
 }
 
 function isGuarded(fields: Fields): boolean {

@@ -3,6 +3,7 @@
 import type { Reply } from "../handle.js";
 import type { Space } from "../verbs/space.js";
 import { Kv } from "./handles.js";
+import { refuseKey } from "./repeats.js";
 
 /** A table and its shards. */
 export interface TableInfo {
@@ -33,7 +34,8 @@ export interface KeyPlace {
  */
 export class Table extends Kv {
   /** Creates the table unless it exists, with 2 to 1,024 shards; 64 by default. Needs the owner's token. */
-  create(options: { shards?: number | undefined } = {}): Promise<TableInfo> {
+  async create(options: { shards?: number | undefined } = {}): Promise<TableInfo> {
+    refuseKey(this.caller, "dht.create");
     return this.perform("create", options);
   }
 
@@ -49,6 +51,7 @@ export class Table extends Kv {
 
   /** Deletes the table with all keys and grants, and returns whether it existed. Needs the owner's token. */
   async drop(): Promise<boolean> {
+    refuseKey(this.caller, "dht.drop");
     return (await this.perform<{ dropped: boolean }>("drop", {})).dropped;
   }
 

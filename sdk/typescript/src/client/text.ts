@@ -13,7 +13,7 @@ import { Refusal } from "../errors.js";
 import { hex } from "../values/blake3.js";
 import { InvalidError } from "../verbs/errors.js";
 import type { Synod } from "./client.js";
-import { checkSync, report } from "./repeats.js";
+import { checkSync, report, withoutKey } from "./repeats.js";
 
 /** A step of an edit, from the beginning of the text: leaves, inserts or deletes characters. Lengths count UTF-16 code units, as in JavaScript. What follows the last step stays as it is. */
 export type TextStep = { retain: number } | { insert: string } | { delete: number };
@@ -95,6 +95,7 @@ export class TextCopy {
   }
 
   private async exchange(synod: Synod): Promise<TextStep[][]> {
+    withoutKey(synod, "text.sync");
     if (this.isAhead) checkSync(synod);
     // The edit of an interrupted sync goes first, and newer ones follow.
     for (let rounds = this.sent ? 2 : 1; rounds > 0; rounds--) {

@@ -14,6 +14,7 @@ use crate::cli::common::args::{Typed, flag, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::input;
 use crate::cli::common::place::Place;
+use crate::cli::grammar;
 use crate::cli::show;
 use clap::{Arg, ArgMatches, Command};
 use serde_json::json;
@@ -30,7 +31,11 @@ pub fn key_command() -> Command {
 /// Adds the commands for signed votes to `ballot`.
 pub fn command(ballot: Command) -> Command {
     let sign = flag("sign", "Sign the vote with the agent's key, over the terms that the node returns");
-    let sign = sign.conflicts_with_all(["round", "terms", "key", "signature"]);
+    let sign = sign.conflicts_with_all(["round", "terms", "key", "signature"]).conflicts_with_all([
+        grammar::KEY,
+        grammar::IF_LOCK,
+        grammar::IF_TERM,
+    ]);
     let number = word("ballot", "BALLOT", "The ballot").value_parser(clap::value_parser!(u64));
     ballot
         .mut_subcommand("cast", |cast| cast.arg(sign))

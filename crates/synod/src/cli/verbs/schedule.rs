@@ -161,6 +161,9 @@ fn typed_command(typed: &[String]) -> Result<String, Failure> {
         Some((_, below)) if [grammar::IF_LOCK, grammar::IF_TERM].iter().any(|id| below.word(id).is_some()) => {
             Err(wrong("a schedule stores no --if-lock or --if-term; for a condition use `synod schedule set` with --commands".into()))
         }
+        Some((_, below)) if below.word(grammar::KEY).is_some() => {
+            Err(wrong("a schedule stores no --request-key, and carries out each firing once; leave it out".into()))
+        }
         Some((spec, below)) => Ok(format!("{{\"{}\":{}}}", spec.name(), words::object(spec, below)?)),
         None => Err(Failure::usage(format!(
             "`{line}` after `--` cannot be scheduled; give a command such as: queue push nightly"

@@ -232,15 +232,38 @@ fn a_cancel_by_label_ends_chains_that_push_while_it_runs() {
 }
 
 #[test]
+fn in_rust_a_method_of_several_commands_refuses_a_request_key() {
+    let house = House::open();
+    house.ask("text write notes --content old");
+    block(async {
+        let keyed = house.space().agent("heron").with_key("once");
+        let mut text = keyed.text().copy("notes").await.unwrap();
+        let mut doc = synod_client::DocCopy::new("doc", "heron@here").unwrap();
+        for error in [
+            keyed.text().sync(&mut text).await.err(),
+            keyed.doc().sync(&mut doc).await.err(),
+            keyed.blob().put_bytes("hello", &synod_client::About::default()).await.err(),
+            keyed.dht("t").create(None).await.err(),
+            keyed.dht("t").drop_table().await.err(),
+        ] {
+            assert!(error.unwrap().to_string().contains("takes no request key"));
+        }
+    });
+}
+
+#[test]
 fn a_guard_is_refused_where_it_would_have_no_effect() {
     let house = House::open();
     for line in [
         "schedule every s 1h -- queue push q --if-lock a@5",
         "queue cancel --label a=1 --if-term a@5",
         "queue cancel --label a=1 --key k",
+        "schedule every s 1h -- queue push q --key k",
+        "ballot cast 1 yes --sign --request-key k",
+        "ballot cast 1 yes --sign --if-term a@5",
     ] {
         let said = house.run(&line.split(' ').collect::<Vec<_>>());
-        let option = if line.contains("--key") { "--request-key" } else { "--if-term" };
+        let option = if line.ends_with("key k") { "--request-key" } else { "--if-term" };
         assert!(said.exit == 2 && said.err.contains(option), "{said:?}");
     }
 }

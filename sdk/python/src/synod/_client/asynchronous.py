@@ -124,7 +124,7 @@ class AsyncTransaction:
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
         if kind is None and self._txn._commands:
-            self._txn._committed(await self._txn._send_async("txn", {"commands": self._txn._commands}))
+            self._txn._committed(await self._txn._send_async("txn", self._txn._fields()))
 
 
 class Queue(queue.AsyncQueue):

@@ -99,6 +99,8 @@ class Client:
         self._patience, self._timeout = patience, timeout
         self._headers = {"content-type": "application/json", "synod-timeout-ms": str(int(timeout * 1000))}
         self._key: str | None = None
+        self._is_of_step = False
+        """Whether the request key was made from the key of a step. A thread of that step cannot tell by itself."""
         self._keys_of: Literal["worker", "agent", "sdk"] = "worker"
         """Whether the function of a task has named an agent, or the SDK has chosen the request key."""
         self._table: str | None = None
@@ -217,7 +219,9 @@ class Client:
         if key == "":
             repeats.report("an empty request key counts as none, so a command can be carried out twice; give it a text")
         other = self._derived()
-        other._key = key or self._key
+        if key:
+            other._key = key
+            other._is_of_step = repeats.step_key(other) is not None
         other._parent = parent or self._parent
         other._patience = self._patience if patience is None else patience
         guards = (("synod-if-lock", if_lock), ("synod-if-term", if_term))
@@ -383,7 +387,7 @@ class Session:
 
     async def enter(self, io: Blocking) -> Client:
         """Join, and keep the session alive."""
-        joined = await io.of(self._client._without_key()).agent.join(self._name, **self._options)
+        joined = await io.of(repeats.without_key(self._client, "join")).agent.join(self._name, **self._options)
         self._joined = self._client.as_agent(joined.handle)
         self._lease = Lease(self._joined, 0, "agent", "heartbeat", {}, lambda why: None, joined.ttl_ms)
         return self._joined
@@ -412,9 +416,12 @@ class Transaction(Client):
         self.__dict__ = copied(client, Client).__dict__
         self._commands: list[dict[str, dict[str, Any]]] = []
         self._replies: list[Record] = []
+        self._keys: set[str | None] = set()
+        """The request keys with which its commands were added."""
 
     def _call(self, machine: str, verb: str, reply: type[R], fields: dict[str, Any]) -> R:
         self._commands.append({f"{machine}.{verb}": self._completed(machine, verb, fields)})
+        self._keys.add(self._key)
         self._replies.append(later := reply.__new__(reply))
         return later
 
@@ -424,12 +431,17 @@ class Transaction(Client):
 
     def commit(self) -> None:
         """Send the commands. The `with` block does this at its end."""
-        self._committed(self._send("txn", {"commands": self._commands}))
+        self._committed(self._send("txn", self._fields()))
+
+    def _fields(self) -> dict[str, Any]:
+        if self._keys - {self._key, None}:
+            raise SetupError("a command of a transaction takes no request key; give one before `txn()`")
+        return {"commands": self._commands}
 
     def _committed(self, answer: dict[str, Any]) -> None:
         for record, reply in zip(self._replies, answer["replies"], strict=True):
             record._read(reply)
-        self._commands, self._replies = [], []
+        self._commands, self._replies, self._keys = [], [], set()
 
     def __enter__(self) -> Transaction:
         return self

@@ -17,7 +17,7 @@ from . import calls as _calls
 from . import sync as _sync
 from .doc import DocCopy
 from .holding import HeldElection, HeldLock, Holding, Leading, Locking
-from .repeats import check_sync
+from .repeats import check_sync, without_key
 from .text import Changes, TextCopy
 
 T = TypeVar("T")
@@ -194,7 +194,7 @@ class Blob(blob.Blob):
         source = io.BytesIO(content) if isinstance(content, (bytes, bytearray, memoryview)) else content
         if isinstance(source, io.TextIOBase) or not hasattr(source, "read"):
             raise TypeError(f"a blob takes bytes, text or a file opened with 'rb', not {type(source).__name__}")
-        begun = self._client._without_key().blob.begin(media_type=media_type, name=name)
+        begun = without_key(self._client, "blob.store").blob.begin(media_type=media_type, name=name)
         size, offset = PIECE // begun.part_bytes * begun.part_bytes or begun.part_bytes, 0
         while True:
             piece = _read(source, size)
@@ -235,7 +235,7 @@ class Doc(doc.Doc):
 
     def sync(self, copy: DocCopy) -> _sync.Synced:
         """Synchronise a copy with the node, in both directions. Safe to repeat after an interruption."""
-        return _sync.sync(self._client._without_key(), copy)
+        return _sync.sync(without_key(self._client, "doc.sync"), copy)
 
 
 class Text(text.Text):

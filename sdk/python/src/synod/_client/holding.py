@@ -16,6 +16,7 @@ from .._transport.io import Blocking, finish
 from .._transport.lease import Interrupt, Lease, LeaseLostError
 from ..verbs import election, lock
 from ..verbs.errors import HeldError
+from .repeats import without_key
 
 if TYPE_CHECKING:
     from .blocking import Client
@@ -44,6 +45,7 @@ class Holding(Generic[H]):
     If it is lost, for example because an admin broke the lock, `LeaseLostError` is raised inside of the block.
     """
 
+    _method: str
     _machine: str
     _release: str
 
@@ -60,7 +62,7 @@ class Holding(Generic[H]):
     async def enter(self, io: Blocking) -> H:
         """Acquire it, and begin to renew it."""
         with ExitStack() as at_end:
-            held, self.block, self._fields = await self._acquire(io.of(io.client._without_key()), at_end)
+            held, self.block, self._fields = await self._acquire(io.of(without_key(io.client, self._method)), at_end)
             self._at_end = at_end.pop_all()
 
         def lost(why: str) -> None:
@@ -105,7 +107,7 @@ class Holding(Generic[H]):
 
 
 class Locking(Holding[HeldLock]):
-    _machine, _release = "lock", "release"
+    _method, _machine, _release = "lock.hold", "lock", "release"
 
     def __init__(
         self, client: Client, names: str, acquire: Callable[[Blocking], Awaitable[Reply]], ttl_ms: int | None
@@ -121,7 +123,7 @@ class Locking(Holding[HeldLock]):
 class Leading(Holding[HeldElection]):
     """The node gives a session its own term again, so the blocks of one session take turns in this process."""
 
-    _machine, _release = "election", "resign"
+    _method, _machine, _release = "election.lead", "election", "resign"
 
     def __init__(self, client: Client, name: str, wait_ms: int | None, ttl_ms: int | None, value: str | None) -> None:
         super().__init__(client, ttl_ms)

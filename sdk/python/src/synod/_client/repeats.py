@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from .._errors import FatalError, Refusal
+from .._errors import FatalError, Refusal, SetupError
 from .._transport.http import log
 from .._values.json import encode
 
@@ -73,6 +73,21 @@ def step_key(client: Client) -> str | None:
     return next((key for key in map(_key_of, steps_from(_step(client))) if key in given), None) if given else None
 
 
+def refuse_key(client: Client, method: str) -> None:
+    if client._key:
+        raise SetupError(f"`{method}` takes no request key; call it on a client without one")
+
+
+def without_key(client: Client, method: str) -> Client:
+    """Return the client for a method that no stored reply can stand in for, or refuse its request key.
+
+    The key of a step only asks that a repeated step has no second effect, which these methods see to themselves.
+    """
+    if not (client._is_of_step or step_key(client)):
+        refuse_key(client, method)
+    return client._without_key()
+
+
 def _is_guarded(fields: dict[str, Any]) -> bool:
     if (parts := fields.get("tasks") or fields.get("events")) and all(map(_is_guarded, parts)):
         return True
@@ -109,6 +124,7 @@ def check_timeout(client: Client, path: str) -> None:
 
 
 def check_sync(client: Client, *, has_edits: bool) -> None:
+    without_key(client, "text.sync")
     if has_edits and (step := _step(client)):
         report(
             f"`text.sync` would edit twice if step `{step.path}` is repeated; "

@@ -10,6 +10,7 @@ from .._transport.io import Native
 from ..verbs import kv, space
 from . import calls as _calls
 from . import handles
+from .repeats import refuse_key
 
 
 class TableInfo(Record):
@@ -65,6 +66,7 @@ class Table(handles.Kv):
 
     def create(self, shards: int | None = None) -> TableInfo:
         """Create the table unless it exists, with 2 to 1,024 shards; 64 by default. Needs the owner's token."""
+        refuse_key(self._client, "dht.create")
         return self._call("create", TableInfo, {}, shards=shards)
 
     def show(self) -> TableInfo:
@@ -77,6 +79,7 @@ class Table(handles.Kv):
 
     def drop(self) -> bool:
         """Delete the table with all keys and grants, and return whether it existed. Needs the owner's token."""
+        refuse_key(self._client, "dht.drop")
         return self._call("drop", _Dropped, {}).dropped
 
     @takes(space.Space.grant)
@@ -98,6 +101,7 @@ class AsyncTable(kv.AsyncKv):
 
     async def create(self, shards: int | None = None) -> TableInfo:
         """Create the table unless it exists: see `Table.create`."""
+        refuse_key(self._client.sync, "dht.create")
         return await self._call("create", TableInfo, {}, shards=shards)
 
     async def show(self) -> TableInfo:
@@ -110,6 +114,7 @@ class AsyncTable(kv.AsyncKv):
 
     async def drop(self) -> bool:
         """Delete the table: see `Table.drop`."""
+        refuse_key(self._client.sync, "dht.drop")
         return (await self._call("drop", _Dropped, {})).dropped
 
     @takes(space.Space.grant)
