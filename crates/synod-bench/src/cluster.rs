@@ -120,7 +120,10 @@ fn call<'n>(nodes: &'n [Served], verb: &'static str, fields: fn(usize) -> Value)
 fn with_nats(dir: &Path, servers: [SocketAddr; NODES]) -> Result<Vec<Served>> {
     let url = format!("nats://{}", servers.map(|server| server.to_string()).join(","));
     let start = |(nth, member): (usize, &SocketAddr)| {
-        Served::with(dir.join(format!("with-nats-{nth}")), &["--log", &url, "--address", &member.to_string()])
+        // The servers flush each write, but have neither monitoring ports nor users.
+        let options =
+            ["--log", &url, "--address", &member.to_string(), "--nats-accept-loss", "--insecure-nats"];
+        Served::with(dir.join(format!("with-nats-{nth}")), &options)
     };
     free::<NODES>()?.iter().enumerate().map(start).collect()
 }

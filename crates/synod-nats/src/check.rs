@@ -1,11 +1,11 @@
 //! Finds the settings of NATS that lose acknowledged data.
 //!
-//! What loses it in normal operation is refused. What loses it only in a failure is a warning.
+//! What loses it in normal operation is refused. So is what loses it only in a failure, unless the owner accepts that.
 
 use crate::refused;
 use async_nats::ServerInfo;
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 use synod_client::{Options, Synod};
@@ -14,6 +14,28 @@ use synod_client::{Options, Synod};
 const VERSION_MIN: [u64; 3] = [2, 10, 25];
 /// Smaller messages would make thousands of parts of a large entry.
 const PAYLOAD_MIN: usize = 64 << 10;
+
+/// The findings of the checks.
+#[derive(Default)]
+pub struct Findings {
+    pub warnings: Vec<String>,
+    /// What loses acknowledged data in a failure, each with its cure.
+    pub risks: Vec<String>,
+    /// Whether a later check may pass by itself: NATS takes seconds to notice that a server is down.
+    may_pass: bool,
+}
+
+impl Findings {
+    /// Fails if there is a risk.
+    pub fn refuse_risks(&self) -> io::Result<()> {
+        if self.risks.is_empty() {
+            return Ok(());
+        }
+        let text =
+            self.risks.join("; also, ") + "; to accept the loss, give --log again with --nats-accept-loss";
+        Err(if self.may_pass { io::Error::other(text) } else { refused(text) })
+    }
+}
 
 /// Checks what the connected server says about itself.
 pub fn server(server: &ServerInfo) -> io::Result<()> {
@@ -37,9 +59,9 @@ fn version(server: &str, version: &str) -> io::Result<()> {
     )))
 }
 
-/// Checks the descriptions of the bucket and the streams. Returns warnings.
-pub fn streams(streams: &[Value]) -> io::Result<Vec<String>> {
-    let (mut warnings, mut single) = (Vec::new(), Vec::new());
+/// Checks the descriptions of the bucket and the streams.
+pub fn streams(streams: &[Value]) -> io::Result<Findings> {
+    let (mut found, mut single) = (Findings::default(), Vec::new());
     for config in streams.iter().map(|stream| &stream["config"]) {
         let name = config["name"].as_str().unwrap_or_default();
         let limits = |field: &str| config[field].as_i64().is_some_and(|limit| limit > 0);
@@ -81,53 +103,63 @@ pub fn streams(streams: &[Value]) -> io::Result<Vec<String>> {
             return Err(refused(format!("the stream {name} {what}; give it {instead}")));
         }
         if is_bounded {
-            warnings.push(format!(
+            found.warnings.push(format!(
                 "the stream {name} has a limit; nothing is lost, but writes stop while it is full"
             ));
         }
         single.extend((config["num_replicas"].as_u64() < Some(2)).then_some(name));
     }
     if !single.is_empty() {
-        warnings.push(format!(
+        found.risks.push(format!(
             "NATS has only one copy of {}, so the loss of that disk loses acknowledged data; use three servers and `replicas: 3`",
             single.join(", ")
         ));
     }
-    Ok(warnings)
+    Ok(found)
 }
 
-/// Asks the monitoring ports for what clients cannot see. Returns warnings.
-pub async fn monitors(urls: &[String], streams: &[Value]) -> io::Result<Vec<String>> {
-    let (mut warnings, mut unchecked) = (Vec::new(), keepers(streams));
+/// Asks the monitoring ports for what clients cannot see.
+pub async fn monitors(urls: &[String], streams: &[Value], found: &mut Findings) -> io::Result<()> {
+    let (mut unchecked, mut silent) = (keepers(streams), Vec::new());
     for url in urls {
         match varz(url).await {
             Ok(about) => {
                 let name = about["server_name"].as_str().unwrap_or(url);
                 version(name, about["version"].as_str().unwrap_or_default())?;
                 unchecked.remove(name);
-                warnings.extend(flushes(name, &about["jetstream"]["config"]));
+                found.risks.extend(flushes(name, &about["jetstream"]["config"]));
             }
-            Err(error) => warnings.push(format!("the monitoring port {url} does not answer: {error}")),
+            Err(error) => silent.push(format!("the monitoring port {url} does not answer: {error}")),
         }
     }
-    if urls.is_empty() || !unchecked.is_empty() {
-        let names = Vec::from_iter(unchecked).join(", ");
-        warnings.push(format!(
-            "`sync_interval` of {} was not checked, and unless it is `always`, a power cut loses acknowledged data; give --nats-monitor",
-            if urls.is_empty() { "the NATS servers" } else { &names }
+    // A server that is down must not keep a node from starting: its port is silent, and NATS misses it too.
+    let are_down = unchecked.len() <= silent.len() && unchecked.values().all(|is_current| !is_current);
+    if !are_down || silent.len() == urls.len() {
+        found.may_pass = found.risks.is_empty() && !silent.is_empty();
+        let names = Vec::from_iter(unchecked.into_keys()).join(", ");
+        found.risks.append(&mut silent);
+        found.risks.push(format!(
+            "`sync_interval` of {} was not checked, and unless it is `always`, a power cut loses acknowledged data; give --nats-monitor with the port of each server",
+            if names.is_empty() { "the NATS servers" } else { &names }
         ));
     }
-    Ok(warnings)
+    found.warnings.append(&mut silent);
+    Ok(())
 }
 
-/// The servers of a cluster that keep these streams.
-fn keepers(streams: &[Value]) -> BTreeSet<&str> {
-    let clusters = streams.iter().map(|stream| &stream["cluster"]).filter(|it| it["replicas"].is_array());
-    let each = clusters.flat_map(|cluster| {
-        let others = cluster["replicas"].as_array().into_iter().flatten();
-        others.map(|other| &other["name"]).chain([&cluster["leader"]])
-    });
-    each.filter_map(Value::as_str).collect()
+/// The servers of a cluster that keep these streams, and whether each is up to date in any of them.
+fn keepers(streams: &[Value]) -> BTreeMap<&str, bool> {
+    let mut all = BTreeMap::new();
+    for cluster in streams.iter().map(|stream| &stream["cluster"]) {
+        let Some(others) = cluster["replicas"].as_array() else { continue };
+        let others = others.iter().map(|other| (&other["name"], other["current"] == true));
+        for (name, is_current) in others.chain([(&cluster["leader"], true)]) {
+            if let Some(name) = name.as_str() {
+                *all.entry(name).or_default() |= is_current;
+            }
+        }
+    }
+    all
 }
 
 async fn varz(url: &str) -> Result<Value, Box<dyn std::error::Error>> {

@@ -44,7 +44,7 @@ pub struct Nats {
 impl Nats {
     /// Connects, and checks the servers and the streams. `say` gets progress and warnings.
     ///
-    /// Settings under which NATS itself would delete entries are an error.
+    /// Settings under which NATS itself would delete entries are an error, and so are risks that the owner has not accepted.
     pub fn connect(settings: serde_json::Value, say: &dyn Fn(&str)) -> io::Result<Nats> {
         let parsed = Settings::parse(&settings)?;
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
@@ -53,12 +53,21 @@ impl Nats {
             let client = patiently(say, async || parsed.connect().await).await?;
             let server = client.server_info();
             check::server(&server)?;
+            if parsed.is_open(&server) && !parsed.is_insecure {
+                return Err(refused(
+                    "NATS admits clients without credentials, and each could read all data and become a member; give Synod a user of its own, or if only trusted programs reach NATS, give --log again with --insecure-nats",
+                ));
+            }
             let api = patiently(say, async || Api::open(client.clone(), &parsed.name).await).await?;
-            let streams = patiently(say, async || api.streams().await).await?;
-            let mut warnings = check::streams(&streams)?;
-            warnings.extend(check::monitors(&parsed.monitors, &streams).await?);
+            let checked = async || {
+                let streams = api.streams().await?;
+                let mut found = check::streams(&streams)?;
+                check::monitors(&parsed.monitors, &streams, &mut found).await?;
+                if parsed.accepts_loss { Ok(found) } else { found.refuse_risks().map(|()| found) }
+            };
+            let found = patiently(say, checked).await?;
             say(&format!("NATS {}: cluster `{}`, copies: {}", server.version, parsed.name, api.replicas));
-            warnings.iter().for_each(|warning| say(&format!("warning: {warning}")));
+            found.warnings.iter().chain(&found.risks).for_each(|warning| say(&format!("warning: {warning}")));
             let members = Arc::new(Members::new(api));
             patiently(say, async || members.read().await.map(drop)).await?;
             io::Result::Ok(members)

@@ -1,7 +1,7 @@
 //! How to reach NATS, and the connection. No message shows a password.
 
 use crate::refused;
-use async_nats::{Client, ConnectErrorKind, ConnectOptions, Event, ServerAddr};
+use async_nats::{Client, ConnectErrorKind, ConnectOptions, Event, ServerAddr, ServerInfo};
 use serde::Deserialize;
 use std::io;
 use std::path::PathBuf;
@@ -13,6 +13,12 @@ use std::time::Duration;
 pub struct Settings {
     url: String,
     pub monitors: Vec<String>,
+    /// Whether the owner accepts that a failure in NATS loses acknowledged data.
+    #[serde(default)]
+    pub accepts_loss: bool,
+    /// Whether the owner accepts that NATS admits clients without credentials.
+    #[serde(default)]
+    pub is_insecure: bool,
     creds: Option<PathBuf>,
     ca: Option<PathBuf>,
     cert: Option<PathBuf>,
@@ -60,6 +66,13 @@ impl Settings {
         }
         settings.name = if name.is_empty() { "synod" } else { name }.to_owned();
         Ok(settings)
+    }
+
+    /// Whether a client needs no credentials to get the rights of this node from the server.
+    pub fn is_open(&self, server: &ServerInfo) -> bool {
+        // A server that asks for credentials can still admit clients without any, and one that does not ask can ignore them.
+        let is_user = server.auth_required && (self.secret.is_some() || self.creds.is_some());
+        !is_user && self.cert.is_none()
     }
 
     /// Connects to any of the servers. The client changes to another one by itself.

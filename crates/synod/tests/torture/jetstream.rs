@@ -17,6 +17,9 @@ use std::time::Duration;
 /// The stream of the space `default`.
 pub const STREAM: &str = "synod_default";
 
+/// The options of `synod serve` that accept a single server, unchecked flushes and the lack of users.
+pub const ACCEPT: [&str; 2] = ["--nats-accept-loss", "--insecure-nats"];
+
 /// One server or a cluster. They are killed when this is dropped.
 pub struct Servers(Vec<Server>);
 

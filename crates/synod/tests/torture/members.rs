@@ -5,7 +5,7 @@ use crate::common::client::{Answer, Client};
 use crate::common::process::{Process, output, program, synod};
 use crate::common::until;
 use crate::hosts::Hosts;
-use crate::jetstream::Servers;
+use crate::jetstream::{ACCEPT, Servers};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -147,7 +147,8 @@ impl Cluster {
 
     /// Starts a node with NATS for the first time.
     fn enter(&mut self, nth: usize) {
-        self.serve(nth, &["--log", &self.nats.as_ref().unwrap().url(), "--address", &self.address(nth)]);
+        let (url, address) = (self.nats.as_ref().unwrap().url(), self.address(nth));
+        self.serve(nth, &[&["--log", &url, "--address", &address], &ACCEPT[..]].concat());
     }
 
     /// Makes the empty directory of a node a member, with the help of a running one.

@@ -6,7 +6,7 @@ use crate::common::client::Client;
 use crate::common::process::{Process, output, synod, verify_clean};
 use crate::common::until;
 use crate::hosts::isolated;
-use crate::jetstream::{STREAM, Servers};
+use crate::jetstream::{ACCEPT, STREAM, Servers};
 use crate::members::{Cluster, free_address, told};
 use crate::renewals::misses_too_much;
 use rustix::process::{Pid, Signal, kill_process};
@@ -15,8 +15,12 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-fn serve(data: &Path, more: &[&str]) -> Command {
+fn serve_strictly(data: &Path, more: &[&str]) -> Command {
     synod(data, &[&["serve", "--http", "127.0.0.1:0"], more].concat())
+}
+
+fn serve(data: &Path, more: &[&str]) -> Command {
+    serve_strictly(data, &[more, if more.contains(&"--log") { &ACCEPT } else { &[] }].concat())
 }
 
 /// The first start of a node.
@@ -292,6 +296,61 @@ fn settings_that_lose_data_are_named_at_the_start() {
 
         let plain = Servers::start(&dir.path().join("plain"), 1, &json!({"jetstream": false}));
         refuses(serve(&dir.path().join("b"), &["--log", &plain.url()]), "runs without JetStream");
+    });
+}
+
+#[test]
+fn the_defaults_of_nats_are_refused_until_the_owner_accepts_each_risk() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let (nats, data) = (Servers::start(dir.path(), 1, &json!({"jetstream": {}})), dir.path().join("a"));
+        let start = |url: &str, more: &[&str]| serve_strictly(&data, &[&["--log", url], more].concat());
+        // This server ignores a password.
+        for url in [nats.url(), nats.url().replace("nats://", "nats://synod:hush@")] {
+            refuses(start(&url, &["--nats-accept-loss"]), "admits clients without credentials");
+        }
+        let said = refuses(start(&nats.url(), &["--insecure-nats"]), "--nats-accept-loss");
+        assert!(said.contains("only one copy") && said.contains("was not checked"), "{said}");
+        let monitored = ["--insecure-nats", "--nats-monitor", &nats.monitor(0)];
+        refuses(start(&nats.url(), &monitored), "n0 flushes only every 120 s");
+        assert!(!data.exists());
+
+        let node = enter(&data, &nats.url(), &[]);
+        put(&data, "k");
+        assert!(node.stop().success());
+        // As release 0.4 has stored the options.
+        let path = data.join("cluster.json");
+        let mut identity: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        identity["log"].as_object_mut().unwrap().retain(|_, value| !value.is_boolean());
+        fs::write(&path, identity.to_string()).unwrap();
+        refuses(serve(&data, &[]), "give --log again");
+        let node = Process::run(serve(&data, &["--log", &nats.url()]), &data);
+        put(&data, "again");
+        assert_eq!(node.client("wren").ask("kv/get?key=k").number("value"), 1);
+    });
+}
+
+#[test]
+fn a_safe_nats_needs_no_consent_even_while_a_server_is_down() {
+    isolated(|| {
+        let dir = tempfile::tempdir().unwrap();
+        let users = json!({"authorization": {"user": "synod", "password": "hush"}});
+        let (mut nats, data) = (Servers::start(dir.path(), 3, &users), dir.path().join("a"));
+        let url = nats.url().replace("nats://", "nats://synod:hush@");
+        let start = |servers: usize| {
+            let monitors = Vec::from_iter((0..servers).map(|nth| nats.monitor(nth))).join(",");
+            serve_strictly(&data, &["--log", &url, "--address", &free_address(), "--nats-monitor", &monitors])
+        };
+        let node = Process::run(start(3), &data);
+        put(&data, "k");
+        assert!(!says(&node, "copies: 3").contains("warning"));
+        assert!(node.stop().success());
+        refuses(start(2), "`sync_interval` of n2 was not checked");
+
+        nats.kill(2);
+        let node = Process::run(serve(&data, &[]), &data);
+        put(&data, "again");
+        says(&node, "does not answer");
     });
 }
 

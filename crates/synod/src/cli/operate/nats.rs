@@ -2,7 +2,7 @@
 //!
 //! Every build has the options, and only one with the feature `nats` can follow them.
 
-use crate::cli::common::args::{Typed, option};
+use crate::cli::common::args::{Typed, flag, option};
 use crate::cli::common::exit::Failure;
 use crate::cli::show::{Progress, say};
 use clap::{Arg, ArgMatches};
@@ -15,7 +15,7 @@ use synod_node::node::Config;
 const FILES: [&str; 4] = ["creds", "ca", "cert", "key"];
 
 /// The options of `synod serve`.
-pub fn args() -> [Arg; 6] {
+pub fn args() -> [Arg; 8] {
     let with = |name, value, about| option(name, value, about).requires("log");
     [
         option(
@@ -32,6 +32,16 @@ pub fn args() -> [Arg; 6] {
         with("nats-ca", "FILE", "PEM file with the CA of the NATS servers"),
         with("nats-cert", "FILE", "PEM file with a client certificate for NATS").requires("nats-key"),
         with("nats-key", "FILE", "PEM file with the key of --nats-cert").requires("nats-cert"),
+        flag(
+            "nats-accept-loss",
+            "Start although a power cut or a lost disk of NATS can lose acknowledged data",
+        )
+        .requires("log"),
+        flag(
+            "insecure-nats",
+            "Start although NATS admits clients without credentials, which can get all data and tokens",
+        )
+        .requires("log"),
     ]
 }
 
@@ -41,6 +51,8 @@ pub fn attach(config: &mut Config, matches: &ArgMatches) -> Result<(), Failure> 
         None => remembered(config)?,
         Some(url) => {
             let mut settings = json!({"url": url, "monitors": matches.list("nats-monitor")});
+            settings["accepts_loss"] = matches.is("nats-accept-loss").into();
+            settings["is_insecure"] = matches.is("insecure-nats").into();
             for name in FILES {
                 let file = matches.word(&format!("nats-{name}")).map(std::path::absolute).transpose()?;
                 settings[name] = json!(file);
@@ -61,7 +73,9 @@ pub fn attach(config: &mut Config, matches: &ArgMatches) -> Result<(), Failure> 
 
 /// Lets a node that is no member any more open its spaces and find the others.
 pub fn reopen(config: &mut Config) -> Result<(), Failure> {
-    if let Some(settings) = remembered(config)? {
+    if let Some(mut settings) = remembered(config)? {
+        // A node can always leave.
+        (settings["accepts_loss"], settings["is_insecure"]) = (true.into(), true.into());
         config.orderer = Some(connect(settings, &|_| {})?);
         // NATS may have lost its data, and then this is the way out.
         config.on_fatal = Arc::new(|_| {});
