@@ -68,8 +68,9 @@ pub async fn change(call: &Call<'_>, table: &str, spec: &Spec, fields: Bytes) ->
     let spaces: Vec<&str> = missed.iter().take(64).map(|(space, _)| &**space).collect();
     let more = if spaces.len() < missed.len() { ", …" } else { "" };
     let (verb, count, spaces) = (spec.verb, missed.len(), spaces.join(", "));
+    let stays = if revokes { ", where the token stays valid" } else { "" };
     let detail = format!(
-        "`{verb}` missed {count} of {} shards ({spaces}{more}): {}; repeat `{verb}` until it succeeds",
+        "`{verb}` missed {count} of {} shards ({spaces}{more}){stays}: {}; repeat `{verb}` until it succeeds",
         layout.shards,
         first.detail()
     );
