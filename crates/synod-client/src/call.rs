@@ -15,9 +15,20 @@ use std::time::Duration;
 /// The longest path of a query in bytes; longer ones go into the body. Many proxies accept 8 KiB.
 const LINE_MAX: usize = 4_000;
 
-/// The commands that can push tasks.
-const PUSHING: [(&str, &str); 4] =
-    [("queue", "push"), ("queue", "push_all"), ("space", "txn"), ("schedule", "fire")];
+/// The commands that name their task: they can push tasks, or store what is erased with it.
+const OF_TASKS: [(&str, &str); 11] = [
+    ("queue", "push"),
+    ("queue", "push_all"),
+    ("space", "txn"),
+    ("schedule", "fire"),
+    ("kv", "put"),
+    ("journal", "append"),
+    ("mail", "send"),
+    ("mail", "request"),
+    ("mail", "reply"),
+    ("topic", "publish"),
+    ("topic", "publish_all"),
+];
 const LEASING: [(&str, &str); 2] = [("lock", "acquire"), ("election", "campaign")];
 
 tokio::task_local! {
@@ -54,7 +65,7 @@ impl Space {
         let (body, key) = (String::new(), self.key.as_deref().map(str::to_owned));
         let is_leasing = LEASING.contains(&(machine, verb));
         let around = || RUN_SPACE.try_with(|run| run.parent.filter(|_| run.is_same_sender(self))).ok()?;
-        let parent = PUSHING.contains(&(machine, verb)).then(|| self.parent.or_else(around)).flatten();
+        let parent = OF_TASKS.contains(&(machine, verb)).then(|| self.parent.or_else(around)).flatten();
         let headers = parent.map(|task| ("synod-parent", task.to_string())).into_iter().collect();
         let step = STEP
             .try_with(RunningStep::clone)

@@ -67,7 +67,11 @@ fn erasing_a_text_erases_its_quotations_and_changes_no_outcome() {
     };
     assert!(shown(&world).iter().all(|text| text.contains(r#"Reiherweg \"17\""#)), "{:?}", shown(&world));
     for index in first..=world.fold.index().0 {
-        world.run_as(OWNER, "space.redact", json!({"index": index, "ordinals": [0, 1, 2], "reason": "asked"}));
+        world.run_as(
+            OWNER,
+            "space.redact",
+            json!({"index": index, "ordinals": [0, 1, 2], "reason": "asked"}),
+        );
     }
     for text in shown(&world) {
         assert!(text.contains("[erased]") && !text.contains("Reiherweg"), "{text}");

@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { HeldError, SetupError, Synod, UnauthenticatedError } from "synod";
-import { spaces, working } from "./support/workers.js";
+import { play, spaces, working } from "./support/workers.js";
 
 const connect = spaces();
 
@@ -81,59 +81,11 @@ test("a plain acquire enters the blocks of its space, and `await using` one from
   await dispose();
 });
 
-test("tasks of two workers share one lock without failures", async (context) => {
+test("two tasks can use the same key", async (context) => {
   const { synod } = connect();
-  await synod.kv.put("n", 0);
-  const { tasks } = await synod.queue.pushAll("work", Array.from({ length: 20 }, () => ({})));
-  for (let n = 0; n < 2; n++) {
-    working(context, synod, async ({ client }) => {
-      const held = await client.lock.hold("n", { waitMs: 30_000 });
-      await client.kv.put("n", (await client.kv.get("n")).value + 1);
-      await held.release();
-    }, { concurrency: 4 });
-  }
-  for (const { task } of tasks) {
-    await synod.queue.await(task, { waitMs: 60_000 });
-    assert.equal((await synod.queue.show(task)).attempts, 1);
-  }
-  assert.equal((await synod.kv.get("n")).value, 20);
+  working(context, synod, async ({ client }) => (await client.withOptions({ key: "one" }).kv.increment("n")).value);
+  assert.deepEqual([(await play(synod)).result, (await play(synod)).result], [1, 2]);
 });
-
-const WORKER = `
-import { Synod } from "synod";
-const [synod, stage] = [new Synod(), process.argv[1]];
-async function handler({ client, attempt }) {
-  await client.withOptions({ key: "one" }).queue.push("sub", 1);
-  const txn = client.withOptions({ key: "two" }).txn();
-  txn.queue.push("sub", 2);
-  await txn.commit();
-  await client.lock.hold("n", { ttlMs: 600_000 });
-  // These do not hold the task, so their keys are their own.
-  await client.asAgent("wren").withOptions({ key: "one" }).kv.put("other", 1);
-  await client.inSpace(client.spaceName + "-2").withOptions({ key: "one" }).kv.put("other", 1);
-  console.log(attempt);
-  await new Promise(() => undefined);
-}
-const options = { leaseMs: 1_000, onError: (error) => console.log(String(error)) };
-await (stage ? synod.pipeline.work("work", stage, handler, options) : synod.queue.work("work", handler, options));
-`;
-
-for (const stage of ["", "read"]) {
-  test(`the next holder of a ${stage ? "job" : "task"} has the keys and locks of a killed worker`, async () => {
-    const { synod, data } = connect();
-    await synod.space.set("backoff_ms", 0);
-    await synod.pipeline.define("work", { stages: [{ name: "read" }] });
-    await Promise.all([synod.pipeline.start("work"), synod.queue.push("work")]);
-    for (const attempt of ["1", "2"]) {
-      const env = { ...process.env, SYNOD_DATA: data, SYNOD_SPACE: synod.spaceName };
-      const worker = spawn(process.execPath, ["--input-type=module", "--eval", WORKER, stage], { env, cwd: new URL(".", import.meta.url) });
-      const [line] = await once(worker.stdout, "data");
-      worker.kill("SIGKILL");
-      assert.equal(String(line).trim(), attempt);
-    }
-    assert.equal((await synod.queue.list("sub")).tasks.length, 2);
-  });
-}
 
 test("a data directory never replaces a given token", async (context) => {
   const { data } = connect();

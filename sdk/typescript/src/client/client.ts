@@ -52,8 +52,11 @@ const LEASES = new Set([
   "lock/release",
   "lock/renew",
 ]);
-/** The requests that can push tasks. */
-const PUSHING = new Set(["queue/push", "queue/push_all", "txn", "schedule/fire"]);
+/** The requests that name their task: they can push tasks, or store what is erased with it. */
+const OF_TASKS = new Set([
+  ...["queue/push", "queue/push_all", "txn", "schedule/fire", "kv/put", "journal/append"],
+  ...["mail/send", "mail/request", "mail/reply", "topic/publish", "topic/publish_all"],
+]);
 /** How often a stream looks whether its space or journal exists. */
 const LOOK_MS = 200;
 /** The commands that end a lease. */
@@ -300,7 +303,7 @@ export class Synod implements Caller {
   private async request(path: string, fields: object | string, waitMs: number, trace?: Trace): Promise<object> {
     const { key: given, work, workId } = this.options;
     if (work && !work.isHalted && !LEASES.has(path)) checkTimeout(this, path);
-    const sender = PUSHING.has(path) && this.sender();
+    const sender = OF_TASKS.has(path) && this.sender();
     const headers = {
       "idempotency-key": given === undefined ? key() : latin1(given),
       ...(given !== undefined && workId !== undefined && { "synod-task": `${workId}` }),

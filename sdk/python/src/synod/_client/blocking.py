@@ -39,8 +39,11 @@ if TYPE_CHECKING:
 R = TypeVar("R", bound=Record)
 Self = TypeVar("Self", bound="Client")
 
-_PUSHING = {"queue/push", "queue/push_all", "txn", "schedule/fire"}
-"""The requests that can push tasks."""
+_OF_TASKS = {
+    "queue/push", "queue/push_all", "txn", "schedule/fire", "kv/put", "journal/append",
+    "mail/send", "mail/request", "mail/reply", "topic/publish", "topic/publish_all",
+}  # fmt: skip
+"""The requests that name their task: they can push tasks, or store what is erased with it."""
 _LEASES = {"agent/heartbeat", "agent/leave", "election/renew", "election/resign", "lock/release", "lock/renew"}
 """What the client of a task can still do after its question: keep and give back what blocks hold."""
 _ENDS = {"queue.finish", "pipeline.finish", "mail.ack", "mail.reply", "topic.ack", "auction.done"}
@@ -285,7 +288,7 @@ class Client:
         headers: dict[str, Any] = {**self._headers, "idempotency-key": (self._key or os.urandom(16).hex()).encode()}
         if self._key and self._task is not None:
             headers["synod-task"] = str(self._task)
-        if path in _PUSHING and (sender := self._sender()):
+        if path in _OF_TASKS and (sender := self._sender()):
             headers["synod-parent"] = sender
         if path in _trace.PUSHES:
             headers.update(trace or self._trace_context())
