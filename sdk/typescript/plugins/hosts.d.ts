@@ -23,7 +23,7 @@ declare namespace OpenCode {
   }) => Promise<{
     "chat.message"(input: { sessionID: string; agent?: string }): Promise<void>;
     "tool.execute.before"(input: { tool: string }, output: { args: unknown }): Promise<void>;
-    "tool.execute.after"(input: { tool: string }, output: { output: string }): Promise<void>;
+    "tool.execute.after"(input: { tool: string }, output: { output: string; content?: object[] }): Promise<void>;
     event(input: { event: { type: string; properties?: { sessionID?: string } } }): Promise<void>;
   }>;
 

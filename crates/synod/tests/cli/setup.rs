@@ -119,7 +119,7 @@ fn all_of_them_live_side_by_side_and_leave_one_by_one() {
         hooks["hooks"]["PreToolUse"][0]["hooks"][0]["command"],
         format!("synod hook pre-edit --client claude-code{QUIETLY}")
     );
-    assert_eq!(hooks["hooks"]["PostToolUse"][0]["matcher"], "Bash");
+    assert_eq!(hooks["hooks"]["PostToolUse"][0]["matcher"], Value::Null);
     assert_eq!(
         yard.json(".codex/hooks.json")["hooks"]["Stop"][0]["hooks"][0]["command"],
         format!("synod hook idle --client codex{QUIETLY}")

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   client ── edit ─▶ pre-edit ──┐                                        ┌─ no output: continue
-//!          ── command done ─▶ post-shell ─┤── find the agent ── one query ─┤─ a refusal: holder, expiry, what to do instead
+//!          ── tool is done ─▶ post-shell ─┤── find the agent ── one query ─┤─ a refusal: holder, expiry, what to do instead
 //!          ── stop ─▶ idle ──────┤   (session file)    (node)              └─ a message for the model
 //!   git    ── commit ─▶ pre-commit ┘
 //! ```
@@ -86,7 +86,7 @@ pub fn command() -> Command {
         )
         .subcommand(
             Command::new("post-shell")
-                .about("Report files that a command changed although another agent has locked them")
+                .about("Report files that a command or another tool changed although another agent has locked them")
                 .arg(client())
                 .arg(require("Also report changed files that the agent has not locked"))
                 .after_help("Reports each change once, and does not undo it."),
@@ -169,10 +169,7 @@ fn run(matches: &ArgMatches) -> Result<Output, Failure> {
         Ok(match kind {
             HookKind::Edit => edits(&context, &event.map_or(paths, |event| event.edits())).await,
             HookKind::Commit => edit(&context, &git::staged(&context.here)?, true).await,
-            HookKind::Shell => match event {
-                Some(event) if !event.ran_a_command() => Answer::Go,
-                event => shell(&context, event.is_some_and(|event| event.may_be_deaf())).await?,
-            },
+            HookKind::Shell => shell(&context, event.is_some_and(|event| event.may_be_deaf())).await?,
             HookKind::Wake => wake::wake(&context, &event.unwrap_or_default(), matches.word("thread"))
                 .await
                 .unwrap_or(Answer::Go),
@@ -230,7 +227,7 @@ async fn edit(context: &Context, names: &[String], commit: bool) -> Answer {
     }
 }
 
-/// Reports changes after a command. They are reported again if the client may have ignored the answer.
+/// Reports changes after a tool. They are reported again if the client may have ignored the answer.
 async fn shell(context: &Context, deaf: bool) -> Result<Answer, Failure> {
     let mut memory = Memory::open(context);
     let changed = memory.news(&context.root, git::changed(&context.root)?);

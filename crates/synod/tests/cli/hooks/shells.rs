@@ -1,4 +1,4 @@
-//! After a command.
+//! After a tool, whatever its name is.
 
 use super::repo::Repo;
 use serde_json::{Value, json};
@@ -7,7 +7,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 fn after(repo: &Repo, dir: &Path, words: &[&str]) -> Option<String> {
-    let event = json!({"cwd": dir, "hook_event_name": "PostToolUse", "tool_name": "Bash", "tool_input": {"command": "sed -i …"}});
+    let event = json!({"cwd": dir, "hook_event_name": "PostToolUse", "tool_name": "mcp__tools__tidy", "tool_input": {}});
     let said = repo.hook(dir, &[&["post-shell"], words].concat(), &event);
     assert_eq!((said.exit, said.err.as_str()), (0, ""), "{said:?}");
     let answer: Value = serde_json::from_str(&said.out).ok()?;

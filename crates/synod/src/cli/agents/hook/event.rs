@@ -12,7 +12,7 @@
 //! | OpenCode | sent by our plugin | `edit`, `tool_input.filePath` | `cwd` |
 //!
 //! The event's fields identify the sender. `--client` only tells whose file contains the hook, and Cursor, VS Code and Copilot also run the hooks of Claude Code.
-//! Tool names change with every release, so tools are recognised by words in their names, and paths by field names. A tool that only reads has a path too, and must not be refused.
+//! Only a tool in [`EDITORS`] is checked before it runs, because a tool that only reads has a path too. After every tool, git tells what has changed.
 
 use super::patch;
 use crate::cli::agents::clients::Client;
@@ -20,31 +20,37 @@ use serde_json::{Map, Value};
 use std::path::{Path, PathBuf};
 use synod_core::json::paired;
 
-/// Words in the names of tools that change files.
-const EDITS: &[&str] = &[
-    "edit",
-    "multiedit",
-    "write",
-    "overwrite",
-    "create",
-    "delete",
-    "remove",
-    "replace",
+/// The tools with which the clients change files; case does not count.
+const EDITORS: &[&str] = &[
+    // Claude Code, Codex, OpenCode and the Copilot CLI
+    "Edit",
+    "MultiEdit",
+    "Write",
+    "NotebookEdit",
+    "apply_patch",
     "patch",
-    "applypatch",
-    "apply",
-    "append",
-    "insert",
-    "move",
-    "rename",
-    "save",
+    "create",
+    "str_replace",
+    "str_replace_editor",
+    // The Gemini CLI
+    "write_file",
+    "replace",
+    // Cursor
+    "StrReplace",
+    "ApplyPatch",
+    "Delete",
+    "EditNotebook",
+    // VS Code
+    "editFiles",
+    "edit_files",
+    "createFile",
+    "create_file",
+    "create_directory",
+    "insert_edit_into_file",
+    "replace_string_in_file",
+    "multi_replace_string_in_file",
+    "edit_notebook_file",
 ];
-/// Words in the names of tools that change files, unless the name also has one of [`LOOKS`].
-const MAY_EDIT: &[&str] = &["diff", "notebook"];
-/// Words in the names of tools that only read.
-const LOOKS: &[&str] = &["read", "search", "grep", "glob", "list", "view", "fetch", "get", "show", "git"];
-/// Words in the names of tools that run a shell command.
-const SHELLS: &[&str] = &["bash", "shell", "terminal", "run_shell_command", "local_shell", "exec", "command"];
 /// Fields with one path.
 const ONE: &[&str] = &[
     "file_path",
@@ -121,13 +127,10 @@ impl Event {
         })
     }
 
-    /// The paths that the tool is about to change, as the client wrote them; empty for a tool that only reads.
+    /// The paths that the tool is about to change, as the client wrote them; empty for other tools.
     pub fn edits(&self) -> Vec<PathBuf> {
-        let changes = self.tool.as_deref().is_none_or(|tool| {
-            let own = words(tool);
-            let says = |words: &[&str]| own.iter().any(|word| words.contains(&&**word));
-            says(EDITS) || says(MAY_EDIT) && !says(LOOKS)
-        });
+        let changes =
+            self.tool.as_deref().is_none_or(|tool| EDITORS.iter().any(|it| it.eq_ignore_ascii_case(tool)));
         let mut paths = Vec::new();
         if changes {
             gather(&self.input, &mut paths, 0);
@@ -138,34 +141,10 @@ impl Event {
         paths
     }
 
-    /// Whether the tool ran a shell command. An event without a tool counts, because only such tools trigger this hook.
-    pub fn ran_a_command(&self) -> bool {
-        self.tool.as_deref().is_none_or(|tool| {
-            let tool = tool.to_lowercase();
-            SHELLS.iter().any(|shell| tool.contains(shell))
-        })
-    }
-
     /// Whether the client may ignore the answer to this event. Some versions of Cursor pass it on after a failure, although this is not documented.
     pub fn may_be_deaf(&self) -> bool {
         self.client == Some(Client::Cursor) && self.name.as_deref() == Some("postToolUseFailure")
     }
-}
-
-/// The words of a name in lower case, split at punctuation and before capitals.
-fn words(name: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut small = false;
-    for c in name.chars() {
-        if !c.is_alphanumeric() || (small && c.is_uppercase()) {
-            words.push(String::new());
-        }
-        small = c.is_lowercase();
-        if let Some(word) = words.last_mut().filter(|_| c.is_alphanumeric()) {
-            word.extend(c.to_lowercase());
-        }
-    }
-    words
 }
 
 /// Parses JSON. Some clients cut a text within a character, which leaves an unpaired surrogate; it is replaced.
@@ -298,26 +277,14 @@ mod tests {
             "Bash",
             "mcp__synod__lock",
             "git_diff",
-            "spreadsheet",
+            "create_issue",
         ] {
             let text = format!(
                 r#"{{"hook_event_name":"PreToolUse","tool_name":"{tool}","tool_input":{{"path":"/r/a.rs"}}}}"#
             );
             assert_eq!(edits(&text).1, Vec::<String>::new(), "{tool}");
         }
-        for tool in [
-            "Write",
-            "MultiEdit",
-            "multiedit",
-            "mcp__filesystem__write_file",
-            "create_file",
-            "Delete",
-            "search_replace",
-            "search_and_replace",
-            "SearchReplace",
-            "apply_diff",
-            "append_to_file",
-        ] {
+        for tool in ["Write", "MultiEdit", "multiedit", "create_file", "Delete"] {
             let text = format!(
                 r#"{{"hook_event_name":"PreToolUse","tool_name":"{tool}","tool_input":{{"relative_path":"/r/a.rs"}}}}"#
             );
@@ -336,18 +303,8 @@ mod tests {
     }
 
     #[test]
-    fn commands_and_repeated_stops_are_recognised() {
+    fn repeated_stops_are_recognised() {
         let event = |text: &str| Event::read(text, None).unwrap();
-        for (tool, ran) in [
-            ("Bash", true),
-            ("run_shell_command", true),
-            ("Shell", true),
-            ("runTerminalCommand", true),
-            ("Edit", false),
-        ] {
-            let text = format!(r#"{{"hook_event_name":"PostToolUse","tool_name":"{tool}"}}"#);
-            assert_eq!(event(&text).ran_a_command(), ran, "{tool}");
-        }
         assert!(event(r#"{"hook_event_name":"Stop","stop_hook_active":true}"#).again);
         assert!(!event(r#"{"hook_event_name":"Stop","stop_hook_active":false}"#).again);
         assert!(event(r#"{"conversation_id":"c","hook_event_name":"stop","loop_count":1}"#).again);

@@ -83,7 +83,7 @@ pub fn changed(standing: &[Standing<'_>], require: bool, near: impl Fn(&str) -> 
         }
         let first = locks.first().map_or("the holder", |lock| &lock.agent);
         text.push_str(&format!(
-            "If your last command did this, stop changing these files, tell `{}` with the MCP tool `say` what you did, and revert unintended changes. A commit of these files will be refused.",
+            "If your last call did this, stop changing these files, tell `{}` with the MCP tool `say` what you did, and revert unintended changes. A commit of these files will be refused.",
             show::harmless(first)
         ));
     }
@@ -225,7 +225,7 @@ mod tests {
         let far = changed(&stand, false, |_| false).unwrap();
         let near = changed(&stand, false, |agent| agent == "heron").unwrap();
         assert!(!far.contains("works in this directory too") && near.contains("works in this directory too"));
-        assert!(far.contains("If your last command did this"), "{far}");
+        assert!(far.contains("If your last call did this"), "{far}");
         assert_eq!(changed(&standing(&names, &[], &Me::default()), false, |_| false), None);
         assert!(
             changed(&standing(&names, &[], &Me::default()), true, |_| false)

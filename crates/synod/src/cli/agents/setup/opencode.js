@@ -32,8 +32,7 @@ const before = async (tool, args, cwd) => {
 }
 
 /** @type {(tool: string, cwd: string) => Promise<string>} */
-const after = async (tool, cwd) =>
-  ["bash", "shell"].includes(tool) ? (await hook("post-shell", INSIST, { tool_name: tool, cwd })).out : ""
+const after = async (tool, cwd) => (await hook("post-shell", INSIST, { tool_name: tool, cwd })).out
 
 // Sends what waits now, or else what comes while the session is idle.
 /** @type {(cwd: string, send: (text: string) => unknown) => Promise<unknown>} */
@@ -60,7 +59,10 @@ const server = async ({ client, directory }) => {
     "tool.execute.before": (input, output) => before(input.tool, output.args, directory),
     "tool.execute.after": async (input, output) => {
       const text = await after(input.tool, directory)
-      if (text) output.output = `${output.output}\n${text}`
+      if (!text) return
+      // The result of an MCP server has parts.
+      if (output.content) output.content.push({ type: "text", text })
+      else output.output = `${output.output}\n${text}`
     },
     event: async ({ event }) => {
       const id = event.properties?.sessionID

@@ -199,19 +199,19 @@ fn hooks(client: Client) -> Option<(&'static str, &'static [Hook])> {
             ".claude/settings.json",
             &[
                 ("pre-edit", "PreToolUse", "Edit|MultiEdit|Write|NotebookEdit"),
-                ("post-shell", "PostToolUse", "Bash"),
+                ("post-shell", "PostToolUse", ""),
                 ("idle", "Stop", ""),
                 ("wake", "Stop", ""),
                 ("turn", "UserPromptSubmit", ""),
                 // A separate event for commands that failed.
-                ("post-shell", "PostToolUseFailure", "Bash"),
+                ("post-shell", "PostToolUseFailure", ""),
             ],
         ),
         Client::Codex => (
             ".codex/hooks.json",
             &[
                 ("pre-edit", "PreToolUse", "apply_patch|Edit|Write"),
-                ("post-shell", "PostToolUse", "Bash"),
+                ("post-shell", "PostToolUse", ""),
                 ("idle", "Stop", ""),
                 ("wake", "Stop", ""),
                 ("turn", "UserPromptSubmit", ""),
@@ -221,7 +221,7 @@ fn hooks(client: Client) -> Option<(&'static str, &'static [Hook])> {
             ".gemini/settings.json",
             &[
                 ("pre-edit", "BeforeTool", "write_file|replace"),
-                ("post-shell", "AfterTool", "run_shell_command"),
+                ("post-shell", "AfterTool", ""),
                 ("idle", "AfterAgent", ""),
                 ("turn", "BeforeAgent", ""),
             ],
@@ -230,8 +230,8 @@ fn hooks(client: Client) -> Option<(&'static str, &'static [Hook])> {
             CURSOR_HOOKS,
             &[
                 ("pre-edit", "preToolUse", "Write|Edit|StrReplace|MultiEdit|ApplyPatch|Delete|EditNotebook"),
-                ("post-shell", "postToolUse", "Shell"),
-                ("post-shell", "postToolUseFailure", "Shell"),
+                ("post-shell", "postToolUse", ""),
+                ("post-shell", "postToolUseFailure", ""),
                 ("idle", "stop", ""),
                 ("turn", "beforeSubmitPrompt", ""),
             ],
