@@ -72,6 +72,13 @@ pub fn descendants(of: u32) -> Vec<u32> {
     parents.keys().copied().filter(descends).collect()
 }
 
+/// The processes that have left a group of this session, but not the session, and have this `NAME=VALUE` in their environment.
+pub fn strays(group: u32, entry: &str) -> Vec<u32> {
+    let (own, all) = (session(std::process::id()), system::processes());
+    let others = all.iter().filter(|it| Some(it.session) == own && it.group != group);
+    others.map(|it| it.id).filter(|id| system::has_variable(*id, entry)).collect()
+}
+
 /// The process group of a process. It is 0 if its leader is the kernel, or outside of the container.
 pub fn group(of: u32) -> Option<u32> {
     Some(system::process(of)?.group)

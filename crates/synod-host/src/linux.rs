@@ -33,6 +33,12 @@ pub fn command_line(id: u32) -> String {
     read(id, "cmdline").unwrap_or_default().trim_end_matches('\0').replace('\0', " ")
 }
 
+/// Whether a process was started with this `NAME=VALUE` in its environment. False if the system does not tell.
+pub fn has_variable(id: u32, entry: &str) -> bool {
+    let all = fs::read(format!("/proc/{id}/environ")).unwrap_or_default();
+    all.split(|byte| *byte == 0).any(|one| one == entry.as_bytes())
+}
+
 /// Whether a process has ended, or only waits for a pipe or a child. False if the system does not tell.
 pub fn is_passive(id: u32) -> bool {
     let waits = |place: String| place.contains("pipe_") || place == "do_wait" || place.contains("sigsuspend");

@@ -54,6 +54,12 @@ pub fn command_line(id: u32) -> String {
     about(id, basics().with_cmd(UpdateKind::Always), line).unwrap_or_default()
 }
 
+/// Whether a process was started with this `NAME=VALUE` in its environment. False if the system does not tell.
+pub fn has_variable(id: u32, entry: &str) -> bool {
+    let has = |it: &sysinfo::Process| it.environ().iter().any(|one| one == entry);
+    about(id, basics().with_environ(UpdateKind::Always), has).unwrap_or_default()
+}
+
 /// Whether a process has ended. Only Linux tells whether it waits for a pipe or a child.
 pub fn is_passive(id: u32) -> bool {
     process(id).is_some_and(|it| it.is_zombie)

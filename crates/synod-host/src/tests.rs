@@ -31,6 +31,8 @@ macro_rules! of_variant {
                 assert!(system::processes().contains(&expected));
                 assert_eq!(system::process(own).unwrap().parent, parent_id());
                 assert_eq!(system::command_line(id), "/bin/sh -c echo; read -r _ a name");
+                assert!(system::has_variable(id, &format!("PATH={}", std::env::var("PATH").unwrap())));
+                assert!(!system::has_variable(id, "PATH="));
                 assert_eq!(system::stream(id, 0).is_some(), stringify!($variant) == "linux");
                 child.wait().unwrap();
                 assert_eq!((system::process(id), system::command_line(id)), (None, String::new()));

@@ -310,6 +310,7 @@ fn apart(words: &[OsString]) -> Option<ExitCode> {
     }
     match (words.first()?.to_str()?, words.get(1).and_then(|word| word.to_str())) {
         (common::watchdog::WORD, None) => Some(common::watchdog::run()),
+        (common::watchdog::WORD, Some(group)) => group.parse().ok().map(common::watchdog::end_strays),
         ("bench", _) => Some(synod_bench::run(&words[1..])),
         ("help", Some("bench")) => Some(synod_bench::run(&["--help".into()])),
         _ => None,

@@ -5,12 +5,15 @@
 //!                            program  ┘ the pipe closes ─▶ the watchdog ends the group
 //! ```
 //!
+//! A program that makes a group of its own, as `timeout` does, is found by a variable that it inherits. A daemon, which begins a session of its own, stays.
+//!
 //! The watchdog also holds a [`FileLock`], so a successor of this process starts only after the old programs have ended.
 
 use super::exit::Failure;
 use super::process::{Reach, signal_all};
+use super::watchdog::WORD;
 use rustix::fs::{FlockOperation, flock};
-use rustix::process::Signal;
+use rustix::process::{Pid, Signal};
 use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
@@ -21,8 +24,16 @@ use std::time::Duration;
 use synod_client::seat::descendants;
 use tokio::process::{Child, Command};
 
-/// Waits for the end of its input, then ends its own process group.
-const WATCHDOG: &str = "trap '' TERM; read -r _; kill -TERM 0; sleep 1; kill -KILL 0";
+/// Waits for the end of its input, then ends its own process group, and has this program end those that have left it.
+const WATCHDOG: &str = r#"trap '' TERM; read -r _; kill -TERM 0; "$0" "$1" $$ & sleep 1; wait; kill -KILL 0"#;
+/// The variable with the id of the group in which a process or its ancestor was started.
+const VARIABLE: &str = "SYNOD_GROUP";
+
+/// The processes that have left a group.
+pub fn strays(group: u32) -> Vec<Reach> {
+    let all = synod_host::strays(group, &format!("{VARIABLE}={group}")).into_iter();
+    all.filter_map(|id| Pid::from_raw(id as i32)).map(Reach::Program).collect()
+}
 
 /// An exclusive lock on a file, held until this process and all children that share it have ended.
 #[derive(Clone)]
@@ -65,16 +76,20 @@ impl Group {
     /// Starts the program.
     pub fn spawn(command: &mut Command, lock: &FileLock) -> io::Result<Group> {
         let mut watchdog = Command::new("/bin/sh");
-        watchdog.args(["-c", WATCHDOG]).stdin(Stdio::piped()).stdout(lock.share()?).stderr(Stdio::null());
+        watchdog.args(["-c", WATCHDOG]).arg(synod_host::program()?).arg(WORD).env_remove(VARIABLE);
+        watchdog.stdin(Stdio::piped()).stdout(lock.share()?).stderr(Stdio::null());
         let watchdog = watchdog.process_group(0).spawn()?;
-        let program = command.process_group(watchdog.id().unwrap_or(0) as i32).spawn()?;
+        let id = watchdog.id().unwrap_or(0);
+        let program = command.env(VARIABLE, id.to_string()).process_group(id as i32).spawn()?;
         Ok(Group { program, watchdog })
     }
 
     /// Sends SIGTERM to all processes, and SIGKILL when they have ended or the grace period is over.
     pub async fn end(mut self, grace: Duration) {
-        if let Some(reach) = Reach::of(&self.watchdog, true) {
-            reach.end(&mut self.program, grace).await;
+        if let Some((reach, id)) = Reach::of(&self.watchdog, true).zip(self.watchdog.id()) {
+            reach.end_with(strays(id), &mut self.program, grace).await;
+            // Those that were started in the grace period.
+            strays(id).into_iter().for_each(Reach::kill);
         }
     }
 

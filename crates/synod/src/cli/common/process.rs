@@ -63,7 +63,12 @@ impl Reach {
 
     /// Sends SIGTERM, and SIGKILL after the grace period. The program may be a shell that ends at once, so its descendants get that time too.
     pub async fn end(self, child: &mut Child, grace: Duration) {
-        let (others, is_group) = (self.beyond(), matches!(self, Reach::Group(_)));
+        self.end_with(self.beyond(), child, grace).await;
+    }
+
+    /// The same for these other processes.
+    pub async fn end_with(self, others: Vec<Reach>, child: &mut Child, grace: Duration) {
+        let is_group = matches!(self, Reach::Group(_));
         let tell_others = || others.iter().for_each(|one| one.send(Signal::TERM));
         self.send(Signal::TERM);
         if !is_group {

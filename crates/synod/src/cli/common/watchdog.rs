@@ -14,7 +14,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use synod_node::support::mutex::locked;
 
-/// The only argument of the watchdog.
+/// The first argument of the watchdog.
 pub const WORD: &str = "--watchdog";
 /// The time between SIGTERM and SIGKILL. Another worker may have the task after two seconds.
 const GRACE: Duration = Duration::from_secs(1);
@@ -86,6 +86,15 @@ pub fn run() -> ExitCode {
         |number: i32| Pid::from_raw(number.abs()).map(if number < 0 { Reach::Group } else { Reach::Program });
     let all: Vec<Reach> =
         known.into_iter().filter_map(reach).flat_map(|it| [vec![it], it.beyond()].concat()).collect();
+    end(&all)
+}
+
+/// Ends the processes that have left a [group](super::group), for its watchdog.
+pub fn end_strays(group: u32) -> ExitCode {
+    end(&super::group::strays(group))
+}
+
+fn end(all: &[Reach]) -> ExitCode {
     all.iter().for_each(|one| one.send(Signal::TERM));
     let since = Instant::now();
     while all.iter().any(|one| one.lives()) && since.elapsed() < GRACE {
