@@ -209,3 +209,29 @@ fn a_branch_with_a_file_that_another_agent_has_locked_is_refused() {
     shop.fails("synod land --as wren", &["changes src/b, which `heron` has locked"]);
     assert_eq!(shop.sh("synod land --as heron"), LANDED);
 }
+
+#[test]
+fn a_deleted_module_is_not_found_in_an_editable_install() {
+    let shop = Shop::new();
+    shop.sh(r#"mkdir src; touch src/shop.py src/tax.py; printf '.venv\n__pycache__\n' > .gitignore
+        git add .; git commit -qm Modules; git config synod.test 'python3 -c "import shop, tax"'
+        python3 -m venv --without-pip .venv; echo $PWD/src > $(echo .venv/lib/*/site-packages)/shop.pth"#);
+    shop.submit("wren", "git rm -q src/tax.py");
+    let said = shop.run(". .venv/bin/activate; synod land wren");
+    assert!(said.exit == 5 && said.out.contains("No module named 'tax'"), "{said:?}");
+}
+
+#[test]
+fn ignored_files_outlast_a_test_only_if_they_were_prepared_or_are_a_cache() {
+    let shop = Shop::new();
+    shop.sh(r#"printf '*.o\nbuilt\n' > .gitignore; git add .; git commit -qm Ignore
+        git config synod.prepare 'mkdir -p lib; touch "lib/[a] b.o"; echo >> ~/prepared'
+        git config synod.test 'set -f; echo $(ls . lib) >> ~/seen; mkdir -p built; touch built/x stale.o lib/stale.o'"#);
+    for (change, cache) in [("touch b", "''"), ("touch c", "''"), ("touch d", "built")] {
+        shop.submit("wren", change);
+        assert_eq!(shop.sh(&format!("git config synod.cache {cache}; synod land wren")), LANDED);
+    }
+    let seen = ["a b", "a b c", "a b built c d"].map(|files| format!(".: {files} lib lib: [a] b.o"));
+    assert_eq!(shop.0.lines("seen"), seen);
+    assert_eq!(shop.0.lines("prepared").len(), 1);
+}

@@ -10,6 +10,7 @@ use synod_client::land::TEST;
 pub const HELP: &str = "  synod.test       Shell command that tests the repository; required
   synod.target     Branch to land on; default: main, else master
   synod.prepare    Shell command that prepares each worktree, such as `npm ci`
+  synod.cache      Ignored files that stay between tests, such as `target`; default: none
   synod.worktrees  Folder of the worktrees; default: NAME.worktrees next to the repository
   synod.batch      Maximum number of branches tested together; default: 4
   synod.timeout    Time limit of the tests; default: 1h

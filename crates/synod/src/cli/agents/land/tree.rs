@@ -44,7 +44,7 @@ impl Tree {
         &self.git.dir
     }
 
-    /// Makes the files those of a commit. Ignored files stay, so that builds are incremental.
+    /// Makes the files those of a commit.
     async fn check_out(&self, commit: &str) -> Result<(), Failure> {
         if self.git.own_dir().is_none() {
             self.git.find_again();
@@ -61,7 +61,7 @@ impl Tree {
         if self.git.run(&["config", "--bool", "core.sparseCheckout"]).await.is_ok_and(|is| is == "true") {
             self.git.run(&["sparse-checkout", "disable"]).await?;
         }
-        self.git.run(&["clean", "--quiet", "-ffd"]).await.map(drop)
+        self.git.clean().await
     }
 
     async fn switch(&self, commit: &str) -> Result<(), Failure> {

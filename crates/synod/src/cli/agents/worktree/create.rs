@@ -18,6 +18,10 @@ pub const PREPARE: &str = "synod.prepare";
 const UNFILLED: &str = "synod-unfilled";
 /// The file there with the hash of what the worktree was last prepared for.
 const PREPARED: &str = "synod-prepared";
+/// The file there with the ignored files and folders that the worktree had after that, each followed by a zero byte.
+const PROVIDED: &str = "synod-provided";
+/// The setting of git with patterns for ignored files that outlast a run of the tests.
+const CACHE: &str = "synod.cache";
 /// The files that list dependencies. When one changes, the command runs again.
 const DEPENDENCIES: [&str; 10] = [
     "*package.json",
@@ -60,7 +64,7 @@ impl Git {
         })
     }
 
-    fn own_file(&self, name: &str) -> Result<PathBuf, Failure> {
+    pub(super) fn own_file(&self, name: &str) -> Result<PathBuf, Failure> {
         let lost = || Failure::fault(format!("{} is no worktree any more; remove it", self.dir.display()));
         Ok(self.own_dir().ok_or_else(lost)?.join(name))
     }
@@ -100,9 +104,35 @@ impl Git {
         let ran = self.shell(&line, &log, self.search_paths(), std::future::pending()).await?;
         let failed = ran.filter(|ran| ran.failure.is_some());
         if failed.is_none() {
+            let ignored = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"];
+            fs::write(self.own_file(PROVIDED)?, self.run(&ignored).await?)?;
             fs::write(mark, wanted.as_bytes())?;
         }
         Ok(failed)
+    }
+
+    /// Removes all files that git does not track, except for ignored ones that the worktree was prepared with, and caches.
+    pub async fn clean(&self) -> Result<(), Failure> {
+        let provided = fs::read_to_string(self.own_file(PROVIDED)?).ok();
+        let provided = if self.setting(PREPARE).await.is_some() { provided } else { None };
+        if provided.is_none() {
+            let _ = fs::remove_file(self.own_file(PREPARED)?);
+        }
+        let (provided, cache) = (provided.unwrap_or_default(), self.setting(CACHE).await.unwrap_or_default());
+        let names: Vec<&str> = provided.split_terminator('\0').collect();
+        // Git also lists a folder that has only ignored files so far.
+        let is_parent =
+            |name: &str| name.ends_with('/') && names.iter().any(|it| *it != name && it.starts_with(name));
+        let literal = |name: &str| {
+            let escaped =
+                name.chars().flat_map(|c| r"\*?[ ".contains(c).then_some('\\').into_iter().chain([c]));
+            format!("/{}", String::from_iter(escaped))
+        };
+        let provided = names.iter().filter(|name| !is_parent(name)).map(|name| literal(name));
+        let kept: Vec<String> = provided.chain(cache.split_whitespace().map(str::to_owned)).collect();
+        self.run(&["clean", "--quiet", "-ffd"]).await?;
+        let kept = kept.iter().flat_map(|pattern| ["-e", pattern]);
+        self.run(&["clean", "--quiet", "-ffdx"].into_iter().chain(kept).collect::<Vec<_>>()).await.map(drop)
     }
 
     /// Makes this folder the worktree that it was before the repository or the folder of its worktrees was moved.

@@ -1,13 +1,14 @@
 //! Variables that make programs in a worktree use its code, although the environment leads to another checkout of the repository.
 //!
 //! A folder in a search path is replaced by the same folder of this worktree if that exists; an ignored one, such as `.venv`, otherwise stays.
-//! A project that Python has installed for development is put before that installation.
+//! A project that Python has installed for development takes the place of that installation.
 
 use super::{Git, PREPARE};
 use crate::cli::common::exit::Failure;
 use std::collections::BTreeMap;
 use std::env::{join_paths, split_paths, var_os, vars_os};
 use std::ffi::OsString;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -53,6 +54,7 @@ impl Git {
     /// The same, and Python's projects. Fails if this line of the shell would import another checkout all the same.
     pub async fn own_code(&self, line: &str) -> Result<Variables, Failure> {
         let (mut variables, mut first) = (self.search_paths(), Vec::new());
+        let mut hidden = String::new();
         let named = line.split([' ', ';', '"', '\'', '(']).filter(|word| word.contains("/bin/"));
         let named = named.map(|word| self.dir.join(word).with_file_name("python3")).filter(|it| it.exists());
         for python in std::iter::once("python3".into()).chain(named) {
@@ -70,15 +72,28 @@ impl Git {
                     project.display()
                 )));
             }
+            for (path, _) in paths.iter().filter(|(_, own)| own.exists()) {
+                hidden += &format!("{}\n", path.display());
+            }
             first.extend(paths.into_iter().map(|(_, own)| own));
         }
         if !first.is_empty() {
+            first.insert(0, self.hide(&hidden)?);
             let name = OsString::from("PYTHONPATH");
             let before = variables.get(&name).cloned().or_else(|| var_os(&name));
             first.extend(before.iter().flat_map(split_paths));
             variables.extend(join_paths(first).ok().map(|value| (name, value)));
         }
         Ok(variables)
+    }
+
+    /// A folder for Python's search path that takes these folders, one a line, out of it.
+    fn hide(&self, folders: &str) -> Result<PathBuf, Failure> {
+        let dir = self.own_file("synod-python")?;
+        fs::create_dir_all(&dir)?;
+        fs::write(dir.join("hidden"), folders)?;
+        fs::write(dir.join("sitecustomize.py"), include_str!("sitecustomize.py"))?;
+        Ok(dir)
     }
 
     /// The output of `editable.py`; empty without this Python.
