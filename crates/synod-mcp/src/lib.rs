@@ -10,13 +10,14 @@
 //! There are two transports with the same tools: `synod mcp` serves one client over stdin and stdout; the node serves `/mcp` over HTTP.
 //! Both call the node through the SDK, like every client. This crate makes no decisions and does not depend on state machines.
 //!
-//! Modules: [`tools`] the table of tools · [`member`] the agent behind the calls · `server` the protocol's handlers · [`stdio`] and [`http`] the transports · `resources` reads by address · `prompt` the prompt `work` · `args`, `exact`, `handle` the input · `reply`, `quote`, [`error`] the output.
+//! Modules: [`tools`] the table of tools · [`member`] the agent behind the calls · [`worktree`] its work between tasks · `server` the protocol's handlers · [`stdio`] and [`http`] the transports · `resources` reads by address · `prompt` the prompt `work` · `args`, `exact`, `handle` the input · `reply`, `quote`, [`error`] the output.
 
 pub mod error;
 pub mod http;
 pub mod member;
 pub mod stdio;
 pub mod tools;
+pub mod worktree;
 
 mod args;
 mod exact;

@@ -70,6 +70,9 @@ pub(crate) fn typed<T: Field>(response: Value) -> Result<T, ToolError> {
 /// Finds the space, and starts a node if none runs; called again until it succeeds.
 pub type Find = Box<dyn Fn() -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;
 
+/// Gives the space with the token for the agent of this name.
+pub type Enroll = Box<dyn Fn(String) -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;
+
 /// How long leaving may take; the client waits for this process to exit.
 const LEAVE: Duration = Duration::from_secs(3);
 /// How often a call in progress checks the node's process.
@@ -129,6 +132,8 @@ pub(crate) enum Guard {
 /// An agent in a space. See the [module](self).
 pub struct Member {
     find: Find,
+    /// `None`: the agent acts with the token that `find` has. Otherwise that token only reads.
+    enroll: Option<Enroll>,
     space: OnceCell<Space>,
     pub(crate) wish: Wish,
     /// One join at a time.
@@ -211,8 +216,14 @@ impl std::fmt::Debug for Member {
 impl Member {
     /// A member that has not joined yet.
     pub fn new(find: Find, wish: Wish) -> Arc<Member> {
+        Member::enrolling(find, None, wish)
+    }
+
+    /// The same with a token of its own for each name.
+    pub(crate) fn enrolling(find: Find, enroll: Option<Enroll>, wish: Wish) -> Arc<Member> {
         Arc::new(Member {
             find,
+            enroll,
             space: OnceCell::new(),
             wish,
             joining: tokio::sync::Mutex::default(),
@@ -232,11 +243,21 @@ impl Member {
         self.space.get_or_try_init(|| (self.find)()).await
     }
 
+    /// The space in which the agent of this name sends commands.
+    async fn space_of(&self, name: &str) -> Result<Space, ToolError> {
+        let space = self.space().await?;
+        match &self.enroll {
+            Some(enroll) => enroll(name.to_owned()).await,
+            None => Ok(space.clone()),
+        }
+    }
+
     /// Starts the node again if its process is gone.
     pub(crate) async fn ensure_node(&self) -> Result<(), ToolError> {
         let (Some(lives), Some(space)) = (self.wish.lives, self.space.get()) else { return Ok(()) };
         // The SDK reads the new address itself, so the result is not used.
-        match space.synod().target().pid {
+        let agent = self.joined();
+        match agent.as_deref().unwrap_or(space).synod().target().pid {
             Some(pid) if !lives(pid) => (self.find)().await.map(drop),
             _ => Ok(()),
         }
@@ -279,7 +300,7 @@ impl Member {
         let agent = match &self.wish.name {
             Some(handle) if handle.contains('@') => {
                 names::check_handle(handle)?;
-                self.space().await?.agent(handle)
+                self.space_of(agent_name(handle)).await?.agent(handle)
             }
             Some(name) => self.enter(name, &[]).await?,
             None => self.under_a_new_name(client).await?,

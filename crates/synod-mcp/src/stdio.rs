@@ -10,7 +10,7 @@
 
 use crate::error::ToolError;
 use crate::exact::mark;
-use crate::member::{Find, Member, Wish};
+use crate::member::{Enroll, Find, Member, Wish};
 use crate::server::{Members, Server};
 use crate::tools::Group;
 use bytes::Bytes;
@@ -54,11 +54,11 @@ impl Members for StdioMember {
 pub type Until = Pin<Box<dyn Future<Output = ()>>>;
 
 /// Serves stdin and stdout until the client closes stdin or `stop` resolves, then leaves the space.
-pub fn serve(find: Find, wish: Wish, groups: Vec<Group>, stop: Until) -> Until {
+pub fn serve(find: Find, enroll: Option<Enroll>, wish: Wish, groups: Vec<Group>, stop: Until) -> Until {
     // Boxed, so that the crate of the command line does not compile the protocol again.
     Box::pin(async move {
         let (input, output) = stdio_pipes();
-        let member = Member::new(find, wish);
+        let member = Member::enrolling(find, enroll, wish);
         let server = Server(Box::new(StdioMember { member: member.clone(), groups }));
         let input =
             Lines { input, member: member.clone(), read: Vec::new(), ready: Bytes::new(), ended: false };

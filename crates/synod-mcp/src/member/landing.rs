@@ -19,6 +19,8 @@ pub(crate) struct Landing {
     pub bound: BTreeMap<Handle, u64>,
     /// The task that was taken away, until another one is claimed.
     pub lost: Option<u64>,
+    /// The task that the work in the worktree belongs to.
+    pub worked_on: Option<u64>,
     /// Whether the newest task is about a branch that has come back.
     pub is_mending: bool,
 }

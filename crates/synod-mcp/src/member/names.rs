@@ -20,7 +20,7 @@ const ALLOWED: &str = "call join with a `name` that this credential may use, or 
 impl Member {
     pub(super) async fn enter(&self, name: &str, capabilities: &[String]) -> Result<Agent, ToolError> {
         check(name)?;
-        let space = self.space().await?;
+        let space = &self.space_of(name).await?;
         // Capabilities are set by joining, so they need a new session.
         if self.wish.resumes
             && capabilities.is_empty()

@@ -10,6 +10,7 @@
 use super::{Cx, Group};
 use crate::handle::Handle;
 use crate::quote::{many, short, word};
+use crate::worktree;
 use serde_json::json;
 use std::time::Duration;
 use synod_client::land::Checkout;
@@ -28,6 +29,21 @@ pub(super) async fn git<T: Send + 'static>(
     let repository = cx.member.wish.paths.as_ref()?.repository().filter(|_| cx.has(Group::Land))?;
     let checkout = Checkout { limit: LIMIT, ..Checkout::at(repository.root()) };
     tokio::task::spawn_blocking(move || work(&checkout)).await.ok()
+}
+
+/// For a new task: sets aside the work on the one before, and brings back earlier work on this one.
+pub(super) async fn change_task(cx: &Cx) -> Option<String> {
+    let [Handle { number: task, .. }] = cx.member.tasks()[..] else { return None };
+    let checkout =
+        Checkout { limit: LIMIT, ..Checkout::at(cx.member.wish.paths.as_ref()?.repository()?.root()) };
+    let before = cx.member.landing(|landing| landing.worked_on.replace(task));
+    match tokio::task::spawn_blocking(move || worktree::begin(&checkout, before, task)).await.ok()? {
+        Ok(notes) => Some(notes.join("; ")).filter(|notes| !notes.is_empty()),
+        Err(why) => Some(format!(
+            "your worktree may have work of another task: {}; correct that before you begin, or call fail",
+            short(&why, 300)
+        )),
+    }
 }
 
 /// For a new task: brings the branch up to date, or tells how. The task may build on what has landed since the branch began.

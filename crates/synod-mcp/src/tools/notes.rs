@@ -21,6 +21,7 @@ pub(super) async fn add(cx: &Cx, tool: &str, reply: &mut Reply) {
         (!acquired.tasks.is_empty(), acquired.locks.last().copied())
     };
     if has_task {
+        reply.note(branch::change_task(cx).await);
         reply.note(branch::at_claim(cx).await);
     }
     if let Some(lock) = lock {

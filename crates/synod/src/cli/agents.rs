@@ -1,6 +1,7 @@
 //! Commands for coding agents: setting them up, running their turns, and landing their branches.
 
 pub(crate) mod clients;
+pub(crate) mod credential;
 pub(crate) mod hook;
 pub(crate) mod keep;
 pub(crate) mod land;

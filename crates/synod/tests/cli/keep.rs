@@ -1,7 +1,7 @@
 //! `synod keep`: agents are shell scripts, which write what they saw to files.
 
 use crate::common::child::Tested;
-use crate::common::child::{Running, search_path};
+use crate::common::child::{Running, Said, search_path};
 use crate::house::{House, until};
 use serde_json::Value;
 use std::fs;
@@ -215,4 +215,34 @@ fn a_program_behind_a_shell_gets_time_to_end() {
     has_lines(&house, "started", 1);
     keeper.stop();
     assert_eq!(house.lines("saved").len(), 1);
+}
+
+#[test]
+fn a_program_with_a_group_of_its_own_ends_with_its_turn() {
+    for end in ["exit", "pause", "kill"] {
+        let house = House::open();
+        house.ask("mail send wren 1");
+        fs::write(house.path().join("stay"), format!("trap '' TERM; {STAY}")).unwrap();
+        let rest = if end == "exit" { "until test -s pids; do sleep 0.02; done" } else { "sleep 100" };
+        let mut keeper = Some(keep(&house, "wren", &format!("{READ}; (timeout 100 sh stay &); {rest}")));
+        let pid = has_lines(&house, "pids", 1).remove(0);
+        keeper.take_if(|_| end == "kill");
+        if end == "pause" {
+            house.ask("pause");
+        }
+        until(end, || !lives(&pid));
+    }
+}
+
+#[test]
+fn a_keeper_on_another_machine_is_refused_until_the_first_has_ended() {
+    let (house, other) = (House::open(), House::empty());
+    let first = keep(&house, "wren", STAY);
+    sleeps(&house, "wren", "nothing waits");
+    let mut second = other.command(&["keep", "wren", "--url", &house.url(), "--", "true"]);
+    let said = Said::from(second.env("SYNOD_TOKEN", house.token()).output().unwrap());
+    assert!(said.exit == 1 && said.err.contains("another `synod keep` looks after `wren` on "), "{said:?}");
+    first.stop();
+    let _second = Running::start(&mut second);
+    sleeps(&house, "wren", "nothing waits");
 }

@@ -69,17 +69,16 @@ fn programs_end_with_the_token_of_their_command() {
 #[test]
 fn a_note_names_an_admins_token_in_a_space_with_limits() {
     let house = House::open();
-    crate::common::child::git(house.path(), &["init", "-q"]);
     let noted = |line: &str, token: &str| {
         let said = run(&house, line, &[("SYNOD_TOKEN", token), ("SYNOD_SPACE", "default")]);
         said.err.contains("admin's token")
     };
-    let lines = ["work q --drain -- true", "run --lock a -- true", "setup codex"];
-    assert_eq!(lines.map(|line| noted(line, "")), [false; 3]);
+    let lines = ["work q --drain -- true", "run --lock a -- true"];
+    assert_eq!(lines.map(|line| noted(line, "")), [false; 2]);
     assert!(noted("fleet protect kv.put", "") && noted("fleet budget space --tokens 5", ""));
-    assert_eq!(lines.map(|line| noted(line, "")), [true; 3]);
+    assert_eq!(lines.map(|line| noted(line, "")), [true; 2]);
     let night = token(&house, "night --space default");
-    assert_eq!(lines.map(|line| noted(line, &night)), [false; 3]);
+    assert_eq!(lines.map(|line| noted(line, &night)), [false; 2]);
     assert!(!noted("fleet protect kv.delete", ""));
 }
 

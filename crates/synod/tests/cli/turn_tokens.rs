@@ -20,20 +20,17 @@ fn works(house: &House, token: &str) -> bool {
 }
 
 #[test]
-fn turns_get_an_agent_token_from_the_first_limit_on() {
+fn turns_get_an_agent_token_that_ends_with_them() {
     let house = House::open();
     let script = format!("synod kv put prod 1; synod fleet unprotect kv.put; {RECORD}; {READ}");
-    let mut keeper = house.command(&["keep", "wren", "--", "sh", "-c", &script]);
-    keeper.env("PATH", search_path()).stderr(std::fs::File::create(house.path().join("log")).unwrap());
-    let keeper = Running::start(&mut keeper);
+    let keeper = keep(&house, "wren", &script);
     house.ask("mail send wren 1");
-    assert_eq!(turn(&house, 1)[0], "admin");
+    assert_eq!(turn(&house, 1)[0], "agent");
     house.ask("kv delete prod");
     house.ask("fleet protect kv.put");
     house.ask("mail send wren 2");
     let [role, fallback, token, data] = turn(&house, 2);
     assert_eq!([role, fallback], ["agent"; 2]);
-    assert!(house.lines("log").concat().contains("get an agent token"));
     until("the token ends with the turn", || !works(&house, &token) && !Path::new(&data).exists());
     keeper.stop();
     // What the turn has asked for is carried out after the end of its token.
@@ -42,18 +39,29 @@ fn turns_get_an_agent_token_from_the_first_limit_on() {
 }
 
 #[test]
-fn a_long_running_agent_starts_again_at_the_first_limit_unless_it_is_an_admin() {
-    let house = House::open();
-    let script = format!("{RECORD}; {STAY}");
-    let keeper = keep(&house, "wren --restart", &script);
-    assert_eq!(turn(&house, 1)[0], "admin");
-    house.ask("fleet budget space --tokens 10");
-    let [role, _, token, _] = turn(&house, 2);
-    assert!(role == "agent" && works(&house, &token));
-    keeper.stop();
-    assert!(!works(&house, &token));
-    let _keeper = keep(&house, "wren --restart --admin", &script);
-    assert_eq!(turn(&house, 3)[0], "admin");
+fn a_turn_lifts_no_limit_and_answers_no_question_unless_it_is_an_admin() {
+    for (options, role, exits) in [("", "agent", "1 1 1 1"), (" --admin", "admin", "0 0 0 0")] {
+        let house = House::open();
+        // The limits come after the start of the turn.
+        let script = format!(
+            r#"{RECORD}; until test -s task; do sleep 0.02; done
+            try() {{ SYNOD_AGENT= synod "$@" > /dev/null 2>&1; echo $?; }}
+            echo $(try fleet budget space) $(try fleet unprotect kv.put) $(try resume --agent heron) $(try answer $(cat task) yes) > exits
+            {STAY}"#
+        );
+        let keeper = keep(&house, &format!("wren --restart{options}"), &script);
+        let [own, _, token, _] = turn(&house, 1);
+        assert!(own == role && works(&house, &token), "{own} {token}");
+        house.ask("queue push work 1");
+        let held = house.ask("queue claim work --as heron")["tasks"][0].take();
+        house.ask(&format!("queue park {} {} drop? --as heron", held["task"], held["fence"]));
+        for limit in ["fleet budget space --tokens 10", "fleet protect kv.put", "pause --agent heron"] {
+            house.ask(limit);
+        }
+        std::fs::write(house.path().join("task"), held["task"].to_string()).unwrap();
+        assert_eq!(has_lines(&house, "exits", 1), [exits]);
+        keeper.stop();
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! What `synod keep` does with a turn's usage, and with a turn that loses its task. `tests/clients` has the same with real clients.
 
-use crate::common::child::Running;
+use crate::common::child::{Running, Tested};
 use crate::house::{House, until};
 use crate::keep::{has_lines, keep, lives, sleeps};
 use crate::land::Shop;
@@ -109,4 +109,18 @@ fn a_dependent_task_waits_until_the_branch_before_it_has_landed() {
     assert_eq!(finish("work", "touch schema bad"), "failed");
     assert_eq!(finish("for/wren", "rm bad"), "landed");
     assert_eq!(shop.0.ask(&format!("queue show {second}"))["state"], "ready");
+}
+
+#[test]
+fn what_a_task_has_left_is_set_aside_before_the_next_turn() {
+    let shop = Shop::new();
+    let first = shop.0.ask("queue push work 1")["task"].take();
+    shop.0.ask("queue push work 2");
+    let turn = "echo $(ls) $(cat a) >> ~/seen; synod queue claim work; touch b; git add b; git commit -qm B; echo 1 > a; touch draft";
+    let keeper =
+        Running(shop.command(&format!("exec synod keep wren --worktree -- sh -c '{turn}'")).spawn().unwrap());
+    assert_eq!(has_lines(&shop.0, "seen", 2), ["a 0"; 2]);
+    keeper.stop();
+    let aside = format!("$(git branch --list 'unfinished/{first}-*')");
+    assert_eq!(shop.sh(&format!("echo $(git diff --name-only main {aside})")), "a b draft");
 }

@@ -55,10 +55,13 @@ class _Turn:
 
     def run(self, prompt: str) -> Steps:
         yield self.client.mcp("join", {"name": self.name})
+        begin_again = self.client.shell(f"git checkout -f -B agents/{self.name} main && git clean -fd pages")
         if "unfinished work" in prompt:
-            yield self.client.shell(f"git checkout -f -B agents/{self.name} main && git clean -fd pages")
+            yield begin_again
         reply = yield self.client.mcp("next_work", {})
         while task := re.search(r"task (\d+@\d+) of", reply):
+            if "has the earlier work" in reply:
+                yield begin_again
             yield from self.mend(reply) if "did not land" in reply else self.add(reply)
             commit = self.client.shell("git add pages && git commit -qm 'Add a page'")
             # Another agent may have locked a list since this one has changed it.

@@ -152,3 +152,21 @@ fn the_task_of_another_agent_can_be_read_in_full() {
     assert!(board.contains(&format!(r#"in full: why {{"about":"{task}"}}"#)), "{board}");
     assert!(wren.call("why", json!({ "about": task })).text.contains("long-end"));
 }
+
+#[test]
+fn the_work_on_a_task_leaves_a_kept_worktree_for_another_task_and_returns_with_its_own() {
+    let shop = Shop::new();
+    shop.sh("printf wren > default/.git/worktrees/wren/synod-branch");
+    let first = shop.0.ask("queue push work first")["task"].take();
+    shop.0.ask("queue push work second");
+    let (mut wren, task, _) = shop.at_work("wren", "one");
+    shop.sh("touch wren/draft");
+    wren.data("say", json!({"to": "people", "task": task, "text": "Go on?"}));
+    let second = wren.call("next_work", json!({}));
+    assert!(second.text.contains(&format!("to the branch unfinished/{first}-")), "{second:?}");
+    shop.sh("cd wren; test ! -e draft; grep -q 0 a");
+    shop.0.ask(&format!("answer {first} yes"));
+    let told = wren.call("done", json!({"task": second.data["task"], "next": true}));
+    assert!(told.text.contains("has the earlier work on this task again"), "{told:?}");
+    shop.sh(r#"cd wren; grep -q one a; test "$(git status --short)$(git branch --list 'unfinished/*')" = '?? draft'"#);
+}

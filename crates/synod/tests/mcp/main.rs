@@ -33,5 +33,6 @@ mod silent;
 mod text;
 mod texts;
 mod together;
+mod tokens;
 mod voice;
 mod wire;

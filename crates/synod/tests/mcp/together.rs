@@ -21,7 +21,9 @@ fn wait(proxy: &mut Proxy, came: &str) -> Value {
 #[test]
 fn agents_of_one_credential_vote() {
     let house = House::open();
-    let mut agents = ["heron", "wren", "owl"].map(|name| agent(&house, name));
+    let mut agents = ["heron", "wren", "owl"]
+        .map(|name| Proxy::open(&house, &["--tools", "decide", "--as", name, "--admin"]));
+    agents.iter_mut().for_each(|agent| drop(agent.data("join", json!({}))));
     let [heron, wren, owl] = &mut agents;
     let waits = wren.begin("wait", json!({"seconds": 20}));
     let asked = json!({"about": "release", "question": "ship it?", "voters": ["heron", "wren", "owl"], "options": ["now", "later"]});

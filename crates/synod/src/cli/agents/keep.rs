@@ -28,17 +28,18 @@ use self::agent::Kept;
 use self::booking::Bookings;
 use self::events::Follower;
 use self::plan::{FleetFile, Plan};
-use self::token::Policy;
+use super::credential::{self, Issuer};
 use crate::cli::common::args::{Typed, program, word};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
 use crate::cli::common::process::Signals;
-use crate::cli::common::start;
+use crate::cli::common::{rights, start};
 use crate::cli::show;
 use clap::{ArgGroup, ArgMatches, Command};
 use serde_json::Value;
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 use std::time::Duration;
 use synod_client::Space;
 use synod_node::task::spawn;
@@ -58,7 +59,7 @@ pub fn command() -> Command {
         .arg(program("One turn of the agent: a program and its arguments"))
         .args(plan::args())
         .group(ArgGroup::new("turn").args(["cmd", "client"]).multiple(true))
-        .after_help("CMD gets a summary of pending work on standard input and in $SYNOD_PROMPT, and as JSON in $SYNOD_PENDING. It also gets $SYNOD_AGENT and $SYNOD_SPACE.\nIt fetches its mail and tasks itself.\nCMD inherits $SYNOD_TOKEN if it is set. Otherwise CMD gets the owner's token, or an agent token if the space has budgets or protections.\n\nA fleet file has a table for each agent, with `command`, or `client` and `args`, and the options above; changes apply while it runs:\n  [agents.coder]\n  client = \"claude-code\"\n  count = 10\n  worktree = true\n\nExample: synod keep wren --client codex --worktree\n         synod keep wren --queues review -- ./review.sh")
+        .after_help("CMD gets a summary of pending work on standard input and in $SYNOD_PROMPT, and as JSON in $SYNOD_PENDING. It also gets $SYNOD_AGENT and $SYNOD_SPACE.\nIt fetches its mail and tasks itself.\nCMD inherits $SYNOD_TOKEN if it is set. Otherwise CMD gets an agent token, or with --admin the owner's token.\n\nA fleet file has a table for each agent, with `command`, or `client` and `args`, and the options above; changes apply while it runs:\n  [agents.coder]\n  client = \"claude-code\"\n  count = 10\n  worktree = true\n\nExample: synod keep wren --client codex --worktree\n         synod keep wren --queues review -- ./review.sh")
 }
 
 /// What the loop hears from its background tasks.
@@ -75,7 +76,10 @@ enum News {
 struct Context {
     place: Place,
     space: Space,
-    policy: Policy,
+    /// `None`: turns get the keeper's own token.
+    issuer: Option<Arc<Issuer>>,
+    /// Whether that token is an admin's.
+    is_admin: bool,
     news: UnboundedSender<News>,
     follower: Follower,
     bookings: Bookings,
@@ -98,10 +102,23 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let mut signals = Signals::new()?;
     let (tell, mut news) = mpsc::unbounded_channel();
     let space = place.space()?;
-    let policy = Policy::of(&space, place.options.token.is_some()).await?;
+    let issuer = Issuer::of(&place).await?.map(Arc::new);
+    let is_admin = credential::me(&space).await?.role == "admin";
+    match &issuer {
+        Some(issuer) => rights::warn_of_uncounted(&space, &issuer.principal).await,
+        None => rights::warn_of_admin(&place, "turns").await,
+    }
     let (follower, bookings) = (Follower::start(&space, tell.clone()).await?, Bookings::default());
-    let context =
-        Context { space, policy, place, news: tell, follower, bookings, warned: RefCell::default() };
+    let context = Context {
+        space,
+        issuer,
+        is_admin,
+        place,
+        news: tell,
+        follower,
+        bookings,
+        warned: RefCell::default(),
+    };
     let mut agents: Vec<Kept> = plans.into_iter().map(Kept::new).collect();
     let outcome = tokio::select! {
         outcome = watch(&context, &mut agents, &mut file, &mut news) => outcome,
@@ -115,7 +132,7 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         }
     }
     for leaving in
-        agents.into_iter().map(|agent| spawn(agent.leave(context.space.clone()))).collect::<Vec<_>>()
+        agents.into_iter().map(|agent| spawn(agent.leave(context.issuer.clone()))).collect::<Vec<_>>()
     {
         let _ = leaving.await;
     }
@@ -132,7 +149,6 @@ async fn watch(
     for agent in agents.iter_mut() {
         agent.begin(context).await?;
     }
-    context.policy.update(&context.space).await?;
     loop {
         match file.as_mut().and_then(FleetFile::changed) {
             Some(Ok(plans)) => replan(agents, plans),
@@ -143,7 +159,7 @@ async fn watch(
         }
         while let Some(at) = agents.iter().position(|agent| agent.retired && !agent.is_running()) {
             agents[at].print(context, "removed", "it is no longer in the fleet file");
-            agents.remove(at).leave(context.space.clone()).await;
+            agents.remove(at).leave(context.issuer.clone()).await;
         }
         look(context, agents).await;
         tokio::time::sleep(CALM).await;

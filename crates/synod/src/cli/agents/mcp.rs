@@ -4,8 +4,12 @@
 //! It finds the node as every command does. Unlike other commands it starts a node if none runs, also later if the node has died, because the client has no terminal for a person to do it.
 //! The output of such a node goes to `serve.log` in the data directory.
 //!
+//! The agent acts with a [token of its own](super::credential).
+//!
 //! Standard output carries only the protocol.
 
+use super::credential::Issuer;
+use super::pending::Pending;
 use super::{clients, pending};
 use crate::cli::common::args::{Typed, flag, number, option};
 use crate::cli::common::exit::{Exit, Failure};
@@ -16,11 +20,12 @@ use clap::{ArgAction, ArgMatches, Command};
 use std::sync::Arc;
 use std::time::Duration;
 use synod_client::repository::Paths;
-use synod_client::{Options, Synod, git, land, seat};
+use synod_client::{Options, Space, Synod, git, land, seat};
 use synod_mcp::error::ToolError;
-use synod_mcp::member::{SeatAt, UNASKED, Wish};
+use synod_mcp::member::{Enroll, SeatAt, UNASKED, Wish};
 use synod_mcp::stdio;
 use synod_mcp::tools::Group;
+use tokio::sync::Mutex;
 
 /// How long the session lives without a call; then everything that a killed process held is released.
 const TTL: Duration = Duration::from_secs(15);
@@ -41,6 +46,7 @@ pub fn command() -> Command {
         .arg(option("tools", "GROUP,…", format!("Additional tools: {}", groups.join("; "))).action(ArgAction::Append))
         .arg(number("unasked-s", "SECONDS", unasked).value_parser(clap::value_parser!(u64).range(1..=3_600)))
         .arg(flag("no-start", "Do not start a node if none runs"))
+        .arg(flag("admin", "Act with the owner's token, which can remove budgets and protections; default: $SYNOD_TOKEN, else an agent token"))
         .after_help("Clients such as Claude Code or Codex start this command; `synod setup CLIENT` writes their configuration.\nWithout --as and $SYNOD_AGENT, the agent is named after its client, such as claude-code-1.")
 }
 
@@ -86,6 +92,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         lives: may_start.then_some(synod_host::lives),
         warning: Some(clients::warning),
     };
+    let enroll =
+        (!matches.is("admin")).then(|| enroll(Place { options: options.clone(), ..place.clone() }, &wish));
     let (options, space): (Arc<Options>, Arc<str>) = (Arc::new(options), place.space.as_str().into());
     let find = Box::new(move || {
         let (options, space) = (options.clone(), space.clone());
@@ -107,6 +115,52 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     let stop = Box::pin(async move {
         signals.next().await;
     });
-    stdio::serve(find, wish, groups, stop).await;
+    stdio::serve(find, enroll, wish, groups, stop).await;
     Ok(Exit::Done)
+}
+
+/// The name that the model has or was given, and the space with its token once that is made.
+type Identity = Option<(String, Option<Space>)>;
+
+fn enroll(place: Place, wish: &Wish) -> Enroll {
+    let given = wish.name.as_ref().and_then(|handle| handle.split('@').next());
+    let (place, identity) =
+        (Arc::new(place), Arc::new(Mutex::new(given.map(|name| (name.to_owned(), None)))));
+    Box::new(move |name| {
+        let (place, identity) = (place.clone(), identity.clone());
+        Box::pin(async move {
+            let space = assume(&place, &mut *identity.lock().await, name).await;
+            space.map_err(|Failure { exit, code, text, .. }| {
+                // The advice for a node that is away is meant for people.
+                let text =
+                    text.split_once("; ").filter(|_| exit == Exit::Fault).map_or(&*text, |(what, _)| what);
+                let usual = if exit == Exit::Refused { "denied" } else { "unavailable" };
+                let code = code.as_deref().unwrap_or(usual);
+                ToolError::new(code, text.strip_prefix(&format!("{code}: ")).unwrap_or(text))
+            })
+        })
+    })
+}
+
+/// The space with the token for a name. Another name is no way out of a pause, a budget or a revocation.
+async fn assume(place: &Place, identity: &mut Identity, name: String) -> Result<Space, Failure> {
+    if let Some((_, Some(space))) = identity.as_ref().filter(|(own, _)| *own == name) {
+        return Ok(space.clone());
+    }
+    let owners = || Place { agent: None, ..place.clone() }.space();
+    let Some(issuer) = Issuer::of(place).await? else { return owners() };
+    if let Some((former, space)) = identity.as_ref().filter(|(former, _)| *former != name) {
+        let stop = match Pending::of(&space.clone().map_or_else(owners, Ok)?, former, &[]).await {
+            Err(error) if error.is("not_found") => None,
+            pending => pending?.stop,
+        };
+        if let Some(why) = stop {
+            return Err(Failure::refused(format!(
+                "`{former}` cannot change its name now: {why}; stop, or ask a person"
+            )));
+        }
+    }
+    let space = issuer.client(&issuer.credential(&name).await?.token)?;
+    *identity = Some((name, Some(space.clone())));
+    Ok(space)
 }

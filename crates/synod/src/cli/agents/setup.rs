@@ -29,7 +29,6 @@ mod toml;
 pub use self::plan::has_own_hook;
 pub use self::toml::VARIABLES;
 pub use crate::cli::common::process::shell;
-use crate::cli::common::runtime::quick;
 
 use self::file::Change;
 use super::clients::Client;
@@ -42,7 +41,6 @@ use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use synod_client::repository::Repository;
 
 /// Defines the command.
@@ -148,19 +146,6 @@ pub fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
         .filter(|_| !place.json)
         .for_each(|line| show::note(format!("for `synod keep` and `synod land`: {line}")));
     let told = tell(&changes, write, backup.as_deref(), &options, on_path, &clients);
-    if !options.remove {
-        let mut place = place.clone();
-        // Setting up needs no node, so it does not wait for one.
-        (place.options.patience, place.options.timeout) = (Duration::ZERO, Duration::from_secs(1));
-        quick(async {
-            crate::cli::common::rights::warn_of_admin(
-                &place,
-                "coding agents that start without $SYNOD_TOKEN",
-            )
-            .await;
-            Ok(())
-        })?;
-    }
     place.say(report, kept.into_iter().chain(told).collect::<Vec<_>>().join("\n"))
 }
 

@@ -11,6 +11,7 @@ use super::share::{Slots, share};
 use super::token::OwnToken;
 use super::turn::{Outcome, Run, Shared};
 use super::{Context, News};
+use crate::cli::agents::credential::Issuer;
 use crate::cli::agents::pending;
 use crate::cli::agents::pending::{Item, Pending};
 use crate::cli::common::exit::Failure;
@@ -20,10 +21,11 @@ use crate::cli::common::process;
 use crate::cli::common::session::Session;
 use crate::cli::show::{self, time};
 use serde_json::{Value, json};
+use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, Instant};
-use synod_client::verbs::lock;
 use synod_client::verbs::space::Me;
+use synod_client::verbs::{agent, lock};
 use synod_client::{Join, Space};
 use synod_core::machines::amount;
 use synod_node::task::spawn;
@@ -31,6 +33,8 @@ use tokio::sync::watch;
 
 /// How long the agent counts as present after the keeper has died.
 const SESSION_MS: u64 = 30_000;
+/// How the instance of a keeper's session begins.
+const KEEPER: &str = "keep:";
 /// How long the turns of a killed keeper may take to end.
 const TAKEOVER: Duration = Duration::from_secs(5);
 /// If a turn has claimed no task after this long, another agent is woken for it.
@@ -167,24 +171,52 @@ impl Kept {
         self.lock.clone().ok_or_else(taken)
     }
 
-    async fn join(&mut self, Context { space, .. }: &Context) -> Result<(), Failure> {
+    async fn join(&mut self, Context { space, place, .. }: &Context) -> Result<(), Failure> {
         if self.session.as_ref().is_none_or(Session::has_ended) {
+            // Containers may have the same name, and turns have a data directory of their own.
+            let locks = place.options.data_dir().join("keep").canonicalize()?;
+            let hash = blake3::hash(locks.as_os_str().as_encoded_bytes()).to_hex();
+            let instance = format!("{KEEPER}{}:{}", process::host(), &hash[..8]);
+            self.check_alone(space, &instance).await?;
             let join = Join {
                 name: Some(self.plan.name.clone()),
-                instance: Some(format!("keep:{}", process::host())),
+                instance: Some(instance.clone()),
                 capabilities: self.plan.capabilities.clone(),
                 ttl_ms: Some(SESSION_MS),
                 ..Join::default()
             };
             let session = Session::open(space, join).await?;
+            // Two may have joined at once.
+            if let Err(failure) = self.check_alone(space, &instance).await {
+                session.close().await;
+                return Err(failure);
+            }
             self.confined = !space.send(&Me {}).await?.prefixes.is_empty();
             (self.session, self.reported) = (Some(session), String::new());
         }
         Ok(())
     }
 
-    pub async fn leave(mut self, space: Space) {
-        self.token.end(&space).await;
+    /// Refuses if the oldest session of a keeper is that of another one, and then ends the turns of this one.
+    async fn check_alone(&self, space: &Space, instance: &str) -> Result<(), Failure> {
+        let sessions = match space.send(&agent::Show { agent: self.plan.name.clone() }).await {
+            Err(error) if error.is("not_found") => return Ok(()),
+            shown => shown?.sessions,
+        };
+        let first = sessions.iter().filter(|it| it.instance.starts_with(KEEPER)).min_by_key(|it| it.session);
+        let Some(other) = first.filter(|it| it.instance != instance) else { return Ok(()) };
+        self.interrupt();
+        Err(Failure::refused(format!(
+            "another `synod keep` looks after `{}` on {}; stop it, wait 35s if it was killed, or use another name",
+            self.plan.name,
+            show::harmless(other.instance.split(':').nth(1).unwrap_or_default())
+        )))
+    }
+
+    pub async fn leave(mut self, issuer: Option<Arc<Issuer>>) {
+        if let Some(issuer) = issuer {
+            self.token.end(&issuer).await;
+        }
         if let Some(session) = self.session {
             session.close().await;
         }
@@ -262,32 +294,24 @@ impl Kept {
 
     /// Ends the token after the last turn, and ends turns that must not go on with theirs.
     async fn tend_token(&mut self, context: &Context) -> Result<(), Failure> {
+        let Some(issuer) = &context.issuer else { return Ok(()) };
         if !self.is_running() {
-            self.token.end(&context.space).await;
+            self.token.end(issuer).await;
             return Ok(());
         }
-        self.token.check(context, &self.plan).await?;
+        self.token.check(issuer, &self.plan).await?;
         if self.token.is_revoked {
             self.interrupt();
-        }
-        // A long-running agent would never start again with a token of its own.
-        if self.plan.restart && self.turns.iter().any(|turn| turn.has_keepers_token) {
-            context.policy.update(&context.space).await?;
-            if context.policy.makes_token(&self.plan) {
-                self.interrupt();
-            }
         }
         Ok(())
     }
 
     /// The data directory of a turn that starts now; `None` for that of the keeper.
     async fn home(&mut self, context: &Context) -> Result<Option<Home>, Failure> {
-        let Context { place, space, policy, .. } = context;
-        // After the query for what waits, so that a limit holds for all that comes after it.
-        policy.update(space).await?;
-        let token = match policy.makes_token(&self.plan) {
-            true => self.token.issue(context, &self.plan).await?,
-            false => place.options.token.clone().filter(|_| policy.is_restricted()),
+        let Context { place, issuer, is_admin, .. } = context;
+        let token = match issuer.as_ref().filter(|_| !self.plan.admin) {
+            Some(issuer) => self.token.issue(issuer, &self.plan).await?,
+            None => place.options.token.clone().filter(|_| !is_admin),
         };
         token.map(|token| Home::new(place, &token)).transpose()
     }
@@ -329,7 +353,12 @@ impl Kept {
     ) -> Result<(), Failure> {
         let slot =
             (0..self.plan.slots).find(|slot| self.turns.iter().all(|turn| turn.slot != *slot)).unwrap_or(0);
-        let place = home.as_ref().map_or_else(|| context.place.clone(), |home| home.place(&context.place));
+        let mut place =
+            home.as_ref().map_or_else(|| context.place.clone(), |home| home.place(&context.place));
+        if self.plan.admin {
+            // `synod mcp` uses the owner's token only if it is given.
+            place.options.token = Some(context.space.synod().target().token.clone());
+        }
         let agents = [place.space()?, context.space.clone()].map(|space| space.agent(&self.plan.name));
         let ((stop, stopped), since, shared) = (watch::channel(false), Instant::now(), Shared::new()?);
         shared.promised.store(self.left.unwrap_or(0), SeqCst);
@@ -343,7 +372,6 @@ impl Kept {
             expected,
             achieved: false,
             has_called: false,
-            has_keepers_token: home.is_none(),
             stop,
             shared: shared.clone(),
             tasks: Vec::new(),
@@ -401,7 +429,7 @@ impl Kept {
             return;
         }
         let has_joined = name == "agent.joined"
-            && !event["data"]["instance"].as_str().is_some_and(|it| it.starts_with("keep:"));
+            && !event["data"]["instance"].as_str().is_some_and(|it| it.starts_with(KEEPER));
         self.turns.iter_mut().for_each(|turn| turn.has_called |= has_joined || name == "queue.claimed");
         let names = || typed(event["data"]["names"].clone()).ok();
         match name {

@@ -42,7 +42,7 @@ const OPTIONS: [(&str, &str, &str); 15] = [
     ("timeout", "TIME", "End a turn after this long; default: 1h, with --restart none"),
     ("turns-per-hour", "N", "Maximum turns per agent and hour; default: 120"),
     ("pause-max", "TIME", "Longest pause after turns that achieved nothing; default: 15m"),
-    ("admin", "", "Give turns the owner's token even if the space has budgets or protections"),
+    ("admin", "", "Give turns the owner's token, which can remove budgets and protections"),
 ];
 
 /// The remedy for turns that report tokens but no cost.

@@ -20,8 +20,6 @@ pub struct Turn {
     pub achieved: bool,
     /// Whether its agent has caused any event.
     pub has_called: bool,
-    /// It has the token of the keeper itself.
-    pub has_keepers_token: bool,
     pub stop: watch::Sender<bool>,
     pub shared: Arc<Shared>,
     /// The tasks that it holds.
@@ -44,6 +42,9 @@ impl Turn {
     pub fn claimed(&mut self, task: u64) {
         self.tasks.push(task);
         self.shared.task.store(task, SeqCst);
+        if let Some(git) = self.shared.worktree.get() {
+            git.works_on(task);
+        }
     }
 
     /// Follows an event about a task, which the agent itself has caused or not.

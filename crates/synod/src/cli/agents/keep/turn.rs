@@ -18,7 +18,7 @@ use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::SeqCst};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 use synod_client::Agent;
 use synod_node::task::spawn;
@@ -44,6 +44,8 @@ pub struct Shared {
     pub taken_back: AtomicU64,
     /// What it may still spend of its share of the budgets for cost.
     pub promised: AtomicU64,
+    /// The worktree that the keeper has made for it.
+    pub worktree: OnceLock<Git>,
 }
 
 impl Shared {
@@ -142,6 +144,7 @@ impl Run {
         (git.lock, site.test) = (Some(self.lock.clone()), git.setting(synod_client::land::TEST).await);
         if self.plan.worktree {
             let (own, state) = git.for_agent(&self.label()).await?;
+            let _ = self.shared.worktree.set(own.clone());
             site.folder = own
                 .dir
                 .join(site.folder.strip_prefix(&git.dir).unwrap_or("".as_ref()))
@@ -228,7 +231,7 @@ impl Run {
             (false, None) => group.end(GRACE).await,
             (true, None) => drop(group),
         }
-        // A program that has left the group may keep the pipe open.
+        // A daemon may keep the pipe open.
         let _ = tokio::time::timeout(OUTPUT, printed).await;
         result
     }

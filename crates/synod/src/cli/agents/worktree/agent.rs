@@ -5,13 +5,16 @@ use crate::cli::common::exit::Failure;
 use crate::cli::show::time;
 use std::fs;
 use synod_client::land::Checkout;
+use synod_mcp::worktree;
 use tokio::sync::Mutex;
 
+/// The file in git's directory of a worktree with the task that its work belongs to.
+const TASK: &str = "synod-task";
 /// Git fails if it meets a worktree that is being created.
 static ALONE: Mutex<()> = Mutex::const_new(());
 
 impl Git {
-    /// Prepares the worktree of an agent. It moves to the target unless it has work that was not submitted.
+    /// Prepares the worktree of an agent. What an earlier task has left is set aside; then it moves to the target unless it has other work.
     ///
     /// Returns it, and what the agent must know about its state.
     pub async fn for_agent(&self, name: &str) -> Result<(Git, String), Failure> {
@@ -32,6 +35,7 @@ impl Git {
             return Err(Failure::fault(failed.told(PREPARE, &own.dir)));
         }
         let alone = ALONE.lock().await;
+        advice += &own.put_away().await?;
         advice += &own.with(move |checkout| state(checkout, &branch, &target)).await?;
         drop(alone);
         // The cause may be a change on the target, which an agent has to repair.
@@ -60,28 +64,39 @@ impl Git {
         self.add(&[branch]).await.map(|()| advice)
     }
 
-    /// Moves the work in this worktree to a new branch, so that it does not land with the next task. Returns that branch; `None` if there is no work.
+    /// Records the task that the work in this worktree belongs to. The record outlasts a killed keeper.
+    pub fn works_on(&self, task: u64) {
+        let _ = self.own_dir().map(|own| fs::write(own.join(TASK), task.to_string()));
+    }
+
+    /// Sets aside what the recorded task has left, and tells where it is.
+    async fn put_away(&self) -> Result<String, Failure> {
+        let record = self.own_file(TASK)?;
+        let Some(task) = fs::read_to_string(&record).ok().and_then(|task| task.parse().ok()) else {
+            return Ok(String::new());
+        };
+        let aside = self.with(move |checkout| {
+            worktree::unlock_index(checkout);
+            worktree::put_away(checkout, task)
+        });
+        let aside = aside.await?;
+        fs::remove_file(record)?;
+        Ok(aside.map_or_else(String::new, |aside| {
+            format!(
+                "What you left of task {task} has moved to the branch {aside}; use it only for that task.\n"
+            )
+        }))
+    }
+
+    /// Moves the work on a task that was taken back to a new branch, so that it does not land with the next task. Returns that branch; `None` if there is no work.
     pub async fn set_aside(&self, task: u64) -> Result<Option<String>, Failure> {
         let _alone = ALONE.lock().await;
-        let Some(branch) = self.with(|checkout| Ok(checkout.kept_branch())).await? else { return Ok(None) };
-        // Its git was ended with the turn.
-        let _ = self.own_dir().map(|own| fs::remove_file(own.join("index.lock")));
-        let _ = self.run(&["rebase", "--quit"]).await;
-        let ((_, base), head) = (self.target().await?, self.run(&["rev-parse", "HEAD"]).await?);
-        self.run(&["add", "--all"]).await?;
-        let (tree, message) =
-            (self.run(&["write-tree"]).await?, format!("Keep unfinished work on task {task}"));
-        let commit = match tree == self.run(&["rev-parse", "HEAD^{tree}"]).await? {
-            true if self.contains(&base, &head).await => return Ok(None),
-            true => head,
-            false => {
-                self.committing(&["commit-tree", "--no-gpg-sign", "-m", &message, "-p", &head, &tree]).await?
-            }
-        };
-        let aside = format!("taken-back/{task}-{}", &commit[..7]);
-        self.run(&["branch", "--force", &aside, &commit]).await?;
-        self.run(&["checkout", "--quiet", "--force", "-B", &branch, &base]).await?;
-        Ok(Some(aside))
+        let aside = self.with(move |checkout| {
+            // Its git was ended with the turn.
+            worktree::unlock_index(checkout);
+            worktree::set_aside(checkout, "taken-back", task, &checkout.target()?.1)
+        });
+        aside.await
     }
 }
 
