@@ -1,4 +1,4 @@
-//! `EVAL` without scripting: the scripts of lock libraries are recognised, and become commands of the machine.
+//! `EVAL` without scripting: the scripts of lock libraries and the scheduler of Huey are recognised, and become commands of the machine.
 //!
 //! A script is first written without comments, spaces and capitals. It is then known by its hash, or has one of two forms that compare a key with a token.
 
@@ -35,6 +35,8 @@ pub enum Script {
     /// `Unlock` without a token: for one lock, or for all.
     Reset,
     ResetAll,
+    /// Needs no token: it removes and returns the members of a sorted set up to a score.
+    Take,
 }
 
 /// The error for a script that is not recognised.
@@ -48,7 +50,7 @@ pub fn with_signal(lock: &Bytes) -> Option<[Bytes; 2]> {
 }
 
 /// The first digits of the SHA-1 of libraries' scripts.
-const KNOWN: [(&str, Script); 10] = [
+const KNOWN: [(&str, Script); 11] = [
     // redis-py 4 to 7, and 8
     ("568f251ae144c326", Script::AddOrReplace),
     ("3249a0891fa9c61c", Script::AddOrReplace),
@@ -62,6 +64,8 @@ const KNOWN: [(&str, Script); 10] = [
     ("3946090a824e7dfb", Script::Renew),
     ("3986acd439827adb", Script::Reset),
     ("69ad966398192f65", Script::ResetAll),
+    // Huey 3
+    ("f59752fc3f92a650", Script::Take),
 ];
 
 fn sha1(bytes: &[u8]) -> String {
@@ -174,6 +178,13 @@ impl Scripts {
         // These libraries disagree on whether no time at all deletes the lock.
         let ms = |unit: i64| time(unit).filter(|ms| *ms > 0);
         let (name, ms) = match script {
+            Script::Take => {
+                let ([key, ..], [score, ..], Some(op)) = (keys, args, redis::find("script.take")) else {
+                    return Err("ERR this script needs a key and a score".into());
+                };
+                *words = vec![op.name.into(), key.clone(), "-inf".into(), score.clone()];
+                return Ok(op);
+            }
             Script::Release | Script::ReleaseAll => ("script.release", Some(0)),
             Script::AcquireAll => ("script.acquire", ms(1)),
             Script::ExtendAll => ("script.extend", ms(1)),

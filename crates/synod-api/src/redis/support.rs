@@ -31,14 +31,11 @@ const INSTEAD: [(&str, &str); 14] = [
     ("lmpop blmpop", "use LPOP or BLPOP"),
     ("lpos", "use LRANGE"),
     (
-        "sadd srem smembers sismember smismember scard spop smove sscan srandmember sinter* sunion* sdiff*",
-        "there are no sets; use a hash with the members as fields",
+        "smismember spop smove sscan srandmember sinter* sunion* sdiff*",
+        "use SMEMBERS, SADD and SREM, with WATCH and MULTI",
     ),
-    (
-        "z* bz*",
-        "there are no sorted sets; for priorities and delays use QUEUE.PUSH with priority or delay_ms",
-    ),
-    ("append setrange getrange strlen rename renamenx copy", "use GET and SET, with WATCH and MULTI"),
+    ("z* bz*", "use ZRANGE, ZADD and ZREM with WATCH and MULTI, or QUEUE.PUSH with priority or delay_ms"),
+    ("append setrange getrange rename renamenx copy", "use GET and SET, with WATCH and MULTI"),
     ("fcall* function* eval_ro evalsha_ro script*", "there is no scripting; use MULTI with WATCH"),
     (
         "spublish ssubscribe sunsubscribe pubsub*",

@@ -1,4 +1,4 @@
-//! `redis`: the keys of the Redis protocol: strings, hashes, lists and streams, with the replies of Redis 7.0.
+//! `redis`: the keys of the Redis protocol: strings, hashes, lists, sets, sorted sets and streams, with the replies of Redis 7.0.
 //!
 //! ```text
 //!   RPUSH jobs hello ─▶ words: "rpush", "jobs", a payload ─▶ the command's function ─▶ ":1\r\n"
@@ -12,7 +12,7 @@
 //! Values are compared by a fingerprint in the command.
 //!
 //! Invariants:
-//! - A key has one row, and only the elements of its type. Empty lists and hashes do not exist.
+//! - A key has one row, and only the elements of its type. Only a stream can be empty.
 //! - Each body belongs to one element, or is spent: replies are made after the entry, so it stays until the next one.
 //! - An expired key counts as absent, even if `wake` has not deleted it yet. Time without a node counts, as in Redis.
 
@@ -28,6 +28,7 @@ mod lists;
 mod locks;
 mod pending;
 mod reply;
+mod sets;
 mod streams;
 mod strings;
 mod vocabulary;
@@ -71,6 +72,10 @@ choice! {
         List = "list",
         /// Entries by ID, with consumer groups.
         Stream = "stream",
+        /// Different values.
+        Set = "set",
+        /// Different values, in the order of their scores.
+        SortedSet = "zset",
     }
 }
 
@@ -181,6 +186,11 @@ tables! {
         deleted: Map<u64, Index>,
         /// The same, oldest first.
         deleted_at: Ordered<(Index, u64)>,
+    } later {
+        /// The members of sets and sorted sets, in order.
+        ranked: Map<(Serial, sets::Place), Item>,
+        /// Their places.
+        places: Map<(Serial, sets::Identity), sets::Place>,
     }
 }
 
@@ -237,7 +247,7 @@ impl Hooks for Keyspace {
         }
         assert_eq!(
             elements,
-            tables.fields.len() + tables.elements.len() + tables.entries.len(),
+            tables.fields.len() + tables.elements.len() + tables.entries.len() + tables.ranked.len(),
             "elements have a key"
         );
         assert_eq!(
@@ -260,6 +270,7 @@ impl Hooks for Keyspace {
             tables.awaited.iter().all(|((_, ticket), ())| tables.waiters.has(*ticket))
                 && tables.ready.is_empty()
         );
+        assert_eq!(tables.ranked.len(), tables.places.len(), "a member has one place");
         assert_eq!(tables.deleted.len(), tables.deleted_at.len(), "deletions are in order");
         assert_eq!(tables.waiters.len(), tables.timeouts.len(), "a timeout for each waiter");
     }

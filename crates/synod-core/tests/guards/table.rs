@@ -59,6 +59,8 @@ pub const REDIS: &[(&str, &[&str])] = &[
     ("pm", &["setex in/k 9 =v", "psetex in/k 9 =v", "setnx in/k =v", "getset in/k =v", "unlink k in/k"]),
     ("pm", &["expireat in/k 0", "pexpireat in/k 0", "incrbyfloat in/k 1", "hincrbyfloat in/k f 1"]),
     ("pm", &["hmset in/k f =v", "ltrim in/k 0 1", "script.reset =v 100 in/k l"]),
+    ("pm", &["sadd in/k =v", "srem in/k =v", "zadd in/k 1 =v", "zrem in/k =v", "zremrangebyscore in/k 0 1"]),
+    ("pbm", &["script.take in/k 0 1"]),
     ("m", &["lrem in/k 0 =v", "xdel in/k 1-0", "script.unlock =v 100 l in/k"]),
     ("", &["xack in/k g 1-0", "script.release =v 0 in/k", "script.extend =v 100 in/k"]),
     ("", &["script.add =v 100 in/k", "script.replace =v 100 in/k", "script.renew =v 100 in/k"]),

@@ -40,13 +40,13 @@ fn redis_py() {
 }
 
 #[test]
-fn python_redis_lock_results_of_celery_and_faststream() {
+fn python_redis_lock_results_of_celery_faststream_huey_and_agno() {
     let (python, script) = (install::python(&scripts()), scripts().join("libraries.py"));
     let [ours, theirs] = [Server::synod(&[]), Server::redis()].map(|server| {
         let url = format!("redis://default:{}@{}", server.token, server.address);
         run(Command::new(&python).arg(&script).arg(url).env_clear())
     });
-    assert_eq!((ours.lines().count(), &ours), (9, &theirs));
+    assert_eq!((ours.lines().count(), &ours), (12, &theirs));
 }
 
 #[test]

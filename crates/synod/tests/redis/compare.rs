@@ -21,7 +21,7 @@ fn mask(command: &[String], reply: &mut Resp) {
         ("EVAL", _) => reply.text.truncate(reply.text.find(" script: ").unwrap_or(reply.text.len())),
         // Redis also counts keys that have expired, until it notices that.
         ("DBSIZE", _) if reply.kind == ':' => reply.text.clear(),
-        ("KEYS", keys) => keys.sort(),
+        ("KEYS" | "SMEMBERS", keys) => keys.sort(),
         ("SCAN", [_, keys]) => keys.items.sort(),
         ("XPENDING", entries) if command.len() > 3 => {
             entries.iter_mut().for_each(|entry| hide(&mut entry.items[2]))
@@ -103,7 +103,7 @@ fn random_sequences_of_every_command_get_the_replies_of_redis() {
         let (mut random, mut story) = (Random::new(seed), vec![format!("seed {seed}")]);
         // Two connections, so that one changes what the other watches.
         let mut pairs = [2, 3].map(|protocol| Pair::new(&servers, protocol));
-        pairs[0].line("DEL s1 s2 h1 h2 l1 l2 x1 x2 ü d e");
+        pairs[0].line("DEL s1 s2 h1 h2 l1 l2 x1 x2 m1 z1 ü d e");
         for _ in 0..200 {
             let commands: Vec<_> = (0..=random.below(8)).map(|_| random.command()).collect();
             for (command, _) in pairs[random.below(2)]
@@ -121,10 +121,18 @@ fn random_sequences_of_every_command_get_the_replies_of_redis() {
         if seed % 10 == 0 {
             servers[0].restart();
             let mut pair = Pair::new(&servers, 2);
-            for key in ["s1", "s2", "h1", "h2", "l1", "l2", "x1", "x2"] {
-                ["GET #", "TTL #", "HGETALL #", "LRANGE # 0 -1", "XINFO STREAM # FULL"]
-                    .iter()
-                    .for_each(|look| pair.line(&look.replace('#', key)));
+            for key in ["s1", "s2", "h1", "h2", "l1", "l2", "x1", "x2", "m1", "z1"] {
+                [
+                    "GET #",
+                    "TTL #",
+                    "HGETALL #",
+                    "LRANGE # 0 -1",
+                    "XINFO STREAM # FULL",
+                    "SMEMBERS #",
+                    "ZRANGE # 0 -1 WITHSCORES",
+                ]
+                .iter()
+                .for_each(|look| pair.line(&look.replace('#', key)));
             }
         }
     }
@@ -194,6 +202,6 @@ fn unknown_commands_get_the_error_of_redis_and_advice() {
         let [ours, theirs] = clients.each_mut().map(|(client, _)| client.ask(line));
         assert!(ours.starts_with(&theirs) && ours.ends_with(')'), "{ours} / {theirs}");
     }
-    assert!(clients[0].0.ask("ZADD z 1 a").ends_with("QUEUE.PUSH with priority or delay_ms)"));
+    assert!(clients[0].0.ask("ZPOPMIN z").ends_with("QUEUE.PUSH with priority or delay_ms)"));
     assert!(clients[0].0.ask("EVAL return(1) 0").starts_with("-ERR Synod runs no scripts"));
 }

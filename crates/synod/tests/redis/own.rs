@@ -143,13 +143,13 @@ fn redis_check_lists_what_would_work() {
 #[test]
 fn status_names_the_commands_that_were_refused() {
     let node = Server::synod(&[]);
-    node.anonymous().expect(&[("SADD s a", "-ERR unknown")]);
-    node.client().expect(&[("ZADD z 1 a", "-ERR"), ("zadd z 2 b", "-ERR"), ("s3cret", "-ERR")]);
+    node.anonymous().expect(&[("SPOP s", "-ERR unknown")]);
+    node.client().expect(&[("ZRANK z a", "-ERR"), ("zrank z b", "-ERR"), ("s3cret", "-ERR")]);
     node.client().expect(&[("EVAL return(1) 0", "-ERR"), ("SCRIPT LOAD return(1)", "-ERR")]);
     let counts = &node.json("status")["node"]["numbers"]["redis_refused_total"];
-    assert_eq!(*counts, serde_json::json!({"OTHER": 1, "SCRIPT": 2, "ZADD": 2}));
+    assert_eq!(*counts, serde_json::json!({"OTHER": 1, "SCRIPT": 2, "ZRANK": 2}));
     let text = String::from_utf8(node.run(&["status"]).stdout).unwrap();
-    assert!(text.contains("the Redis port has refused: OTHER (1), SCRIPT (2), ZADD (2)"), "{text}");
+    assert!(text.contains("the Redis port has refused: OTHER (1), SCRIPT (2), ZRANK (2)"), "{text}");
 }
 
 #[test]

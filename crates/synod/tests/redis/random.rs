@@ -1,6 +1,8 @@
 //! Random commands, right and wrong, on a few keys. Nothing in them depends on the clock within a test.
 
 /// Forms of commands, separated by `;`. `a/b` is one of both, `[…]` is optional, and a capital letter alone is an argument from [`ARGUMENTS`].
+///
+/// No two members get the same score, because Synod orders those differently.
 const FORMS: &str = "
     SET S V [NX/XX] [GET] [KEEPTTL/EX_T/PX_T000/EXAT_4102444800/PXAT_4102444800000/PXAT_1]; SET S N; SET S V [EX/PX] [Z];
     GET S; GETDEL S; GETEX S [PERSIST/EX_T/PX_T000/EXAT_1/PXAT_4102444800000] [EX_Z]; MGET K S [K]; MSET S V [S V] [K]; EXISTS K [K];
@@ -20,16 +22,23 @@ const FORMS: &str = "
     SETEX S T/T/Z V; PSETEX S T000/Z V; SETNX S V; GETSET S V; UNLINK K; EXPIREAT K 4102444800/Z [NX/XX]; PEXPIREAT K 4102444800000/1; DBSIZE;
     HMSET H F V [F]; HKEYS H; HVALS H; LINDEX L N; LTRIM L N N; RPOPLPUSH L L; BRPOPLPUSH L L W; PUBSUB NUMSUB [news];
     INCRBYFLOAT d/d/e D; HINCRBYFLOAT e/e/d F D; INCR d; HINCRBY e F 1; GET d; HGETALL e;
+    SADD M V [V] [V]; SREM M V [V]; SMEMBERS M; SISMEMBER M V; SCARD M; STRLEN S; ZREM O V [V]; ZCARD O; ZSCORE O V;
+    ZADD O 1_a/4_a/2_b/-inf_b/2.5_7/-3_7/.25_é/1e2_é/+inf_\u{1} 3_1/-1_1; ZCOUNT O Y Y; ZREMRANGEBYSCORE O Y Y;
+    ZADD O [NX/XX] [GT/LT] [CH] 1_a/4_a/2_b/-inf_b/2.5_7/-3_7/no_a [0_007]; ZRANGE O N N [REV] [WITHSCORES] [LIMIT_0_1]; ZREVRANGE O N N [WITHSCORES];
+    ZRANGE O Y Y BYSCORE [REV] [LIMIT N N] [WITHSCORES]; ZRANGEBYSCORE O Y Y [WITHSCORES] [LIMIT N N]; ZREVRANGEBYSCORE O Y Y [LIMIT N N] [REV];
     PUBLISH news/n1 V; MULTI; EXEC; EXEC; EXEC; DISCARD; WATCH K [K]; UNWATCH; PING [V]; ECHO V; SELECT 0/1; CLIENT SETNAME C; CLIENT GETNAME;
     EVAL U 1 S V; EVAL E 1 S V T000; EVALSHA 0123456789012345678901234567890123456789 1 S V";
 
 /// The choices for each argument; the first ones come more often.
-const ARGUMENTS: [(&str, &str); 17] = [
+const ARGUMENTS: [(&str, &str); 20] = [
     ("S", "s1 s2 s1 s2 s1 s2 K"),
     ("H", "h1 h2 h1 h2 h1 h2 h1 K"),
     ("L", "l1 l2 l1 l2 l1 l2 l1 l2 K"),
     ("X", "x1 x1 x1 x1 x1 x1 x2 x2 x2 x2 x1 x1 K"),
-    ("K", "s1 s2 h1 h2 l1 l2 x1 x2 ü"),
+    ("M", "m1 m1 m1 m1 K"),
+    ("O", "z1 z1 z1 z1 z1 z1 K"),
+    ("Y", "-inf +inf -inf inf 0 1 (1 2.5 (2.5 4 (-inf (inf no"),
+    ("K", "s1 s2 h1 h2 l1 l2 x1 x2 m1 z1 ü"),
     ("V", "a b a b 1 7 007 -0 +1 9223372036854775807 é \u{0} \u{1}"),
     ("N", "0 1 2 3 -1 -2 5 -7 100 1 2 no 9223372036854775807 -9223372036854775807"),
     ("T", "1000 5000 100000"),

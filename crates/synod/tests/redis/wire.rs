@@ -75,7 +75,7 @@ impl Client {
                 reply.text = String::from_utf8(bytes)
                     .unwrap_or_else(|other| other.as_bytes().iter().map(|byte| *byte as char).collect());
             }
-            ('*' | '%' | '>', Ok(count)) => {
+            ('*' | '%' | '>' | '~', Ok(count)) => {
                 let count = if reply.kind == '%' { 2 * count } else { count };
                 reply.items = (0..count).map(|_| self.read()).collect::<io::Result<_>>()?;
             }

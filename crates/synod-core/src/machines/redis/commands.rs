@@ -117,7 +117,9 @@ commands! {
     "rpop" -2 FIRST, NONE, changes lpop [HandsOut, Destroys];
     "rpoplpush" 3 (1, 2, 1), NONE, changes lmove [HandsOut, Destroys];
     "rpush" -3 FIRST, (2, -1, 1), stores push [Writes];
+    "sadd" -3 FIRST, (2, -1, 1), stores sadd [Writes];
     "scan" -2 NONE, NONE, reads scan [Reads];
+    "scard" 2 FIRST, NONE, reads scard [Reads];
     "script.acquire" -4 LOCKS, FIRST, stores acquire [Writes];
     "script.add" -4 LOCKS, FIRST, changes extend [EndsWork];
     "script.extend" -4 LOCKS, FIRST, changes extend [EndsWork];
@@ -125,10 +127,15 @@ commands! {
     "script.renew" 4 LOCKS, FIRST, changes renew [EndsWork];
     "script.replace" -4 LOCKS, FIRST, changes extend [EndsWork];
     "script.reset" -3 LOCKS, FIRST, changes reset [Destroys];
+    "script.take" 4 FIRST, NONE, changes zremrange [HandsOut, Destroys];
     "script.unlock" 5 LOCKS, FIRST, changes unlock [EndsWork, Destroys];
     "set" -3 FIRST, SECOND, stores set [Writes];
     "setex" 4 FIRST, THIRD, stores set [Writes];
     "setnx" 3 FIRST, SECOND, stores set [Writes];
+    "sismember" 3 FIRST, SECOND, reads sismember [Reads];
+    "smembers" 2 FIRST, NONE, reads smembers [Reads];
+    "srem" -3 FIRST, (2, -1, 1), changes srem [Destroys];
+    "strlen" 2 FIRST, NONE, reads strlen [Reads];
     "ttl" 2 FIRST, NONE, reads ttl [Reads];
     "type" 2 FIRST, NONE, reads kind [Reads];
     "unlink" -2 ALL, NONE, changes del [Destroys];
@@ -154,6 +161,16 @@ commands! {
     "xreadgroup" -7 NONE, NONE, changes xreadgroup [HandsOut];
     "xrevrange" -4 FIRST, NONE, reads xrange [Reads];
     "xtrim" -4 FIRST, NONE, changes xtrim [Destroys];
+    "zadd" -4 FIRST, (3, -1, 2), stores zadd [Writes];
+    "zcard" 2 FIRST, NONE, reads scard [Reads];
+    "zcount" 4 FIRST, NONE, reads zcount [Reads];
+    "zrange" -4 FIRST, NONE, reads zrange [Reads];
+    "zrangebyscore" -4 FIRST, NONE, reads zrange [Reads];
+    "zrem" -3 FIRST, (2, -1, 1), changes srem [Destroys];
+    "zremrangebyscore" 4 FIRST, NONE, changes zremrange [Destroys];
+    "zrevrange" -4 FIRST, NONE, reads zrange [Reads];
+    "zrevrangebyscore" -4 FIRST, NONE, reads zrange [Reads];
+    "zscore" 3 FIRST, SECOND, reads zscore [Reads];
 }
 
 /// The command of this name, in lower case.
@@ -179,6 +196,15 @@ impl Op {
         self.name.starts_with('b') || self.name.starts_with("xread") && has_option()
     }
 
+    /// Where its values are among these words. The options of `ZADD` come before them.
+    fn values(&self, words: &[impl AsRef<[u8]>]) -> Positions {
+        if self.name != "zadd" {
+            return self.values;
+        }
+        let first = super::sets::scores_at(words.iter().map(AsRef::as_ref)) + 1;
+        (u8::try_from(first).unwrap_or(0), self.values.1, self.values.2)
+    }
+
     /// Whether it only ends or extends what exists, so that it is accepted under overload.
     pub fn releases(&self) -> bool {
         !self.stores && !self.does.contains(&Impact::HandsOut)
@@ -187,10 +213,11 @@ impl Op {
     /// Fails if an argument is too long, or is binary and no value.
     pub fn check(&self, words: &[impl AsRef<[u8]>], value_max: u64) -> Result<(), String> {
         let (words, fields) = split(self, words);
+        let values = self.values(words);
         // With the framing of RESP.
         let mut longest = fields.map_or(0, |fields| fields.iter().map(|word| word.as_ref().len() + 16).sum());
         for (at, word) in words.iter().map(AsRef::as_ref).enumerate() {
-            if is_among(self.values, at, words.len()) {
+            if is_among(values, at, words.len()) {
                 longest = longest.max(word.len());
             } else if as_text(word).is_none() {
                 return Err(format!(
@@ -295,9 +322,9 @@ pub fn encode<'w, W: AsRef<[u8]> + 'w>(
                 request.attach(salt(request.payload_count), bytes),
             ));
         };
-        let mut call = Call { words: Vec::with_capacity(words.len() + 1) };
+        let (values, mut call) = (op.values(words), Call { words: Vec::with_capacity(words.len() + 1) });
         for (at, bytes) in words.iter().map(AsRef::as_ref).enumerate() {
-            let is_value = is_among(op.values, at, words.len())
+            let is_value = is_among(values, at, words.len())
                 && (bytes.len() > 20 || as_text(bytes).and_then(integer).is_none());
             // Commands that store nothing only compare their value.
             if is_value && op.stores {

@@ -1,10 +1,11 @@
-//! `INCRBYFLOAT` without floats: sums are decimal, with up to 17 digits after the point and 18 in all.
+//! `INCRBYFLOAT` and scores without floats: sums are decimal, with up to 17 digits after the point and 18 in all.
 //!
 //! The fold cannot read a value that `SET` has stored as a payload.
 //! So the port adds its text as the last word of the command, which counts if the value still has its fingerprint.
 
 use super::Item;
 use super::args::{Args, Outcome, fail};
+use crate::codec::{Malformed, Reader, Wire};
 use crate::record::Stored;
 use xxhash_rust::xxh3::xxh3_64 as fingerprint;
 
@@ -63,4 +64,41 @@ pub(super) fn text(item: &Item) -> Option<String> {
     let digits = format!("{:01$}", number.unsigned_abs(), scale + 1);
     let (whole, fraction) = digits.split_at(digits.len() - scale);
     Some(format!("{}{whole}.{fraction}", if number < 0 { "-" } else { "" }))
+}
+
+/// The score of a member of a sorted set, times `10^SCALE`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Score(pub i128);
+
+impl Score {
+    /// It leaves room for the step from a limit that is excluded.
+    const INFINITE: i128 = i128::MAX - 1;
+    pub const ALL: (Score, Score) = (Score(-Score::INFINITE), Score(Score::INFINITE));
+
+    pub fn parse(text: &str) -> Option<Score> {
+        match text.to_ascii_lowercase().as_str() {
+            "inf" | "+inf" => Some(Score::ALL.1),
+            "-inf" => Some(Score::ALL.0),
+            _ => parse(text).filter(|it| it.unsigned_abs() < Score::INFINITE as u128).map(Score),
+        }
+    }
+
+    pub fn text(self) -> String {
+        let (sign, size, unit) = (if self.0 < 0 { "-" } else { "" }, self.0.abs(), 10i128.pow(SCALE));
+        let digits = format!("{sign}{}.{:02$}", size / unit, size % unit, SCALE as usize);
+        match size {
+            Score::INFINITE => format!("{sign}inf"),
+            _ => digits.trim_end_matches('0').trim_end_matches('.').to_owned(),
+        }
+    }
+}
+
+impl<'a> Wire<'a> for Score {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.0.to_le_bytes().put(out);
+    }
+
+    fn get(from: &mut Reader<'a>) -> Result<Self, Malformed> {
+        Wire::get(from).map(i128::from_le_bytes).map(Score)
+    }
 }

@@ -1,4 +1,4 @@
-//! The [effort](crate::effort) of Redis commands. Only those that walk keys or lists count: all others are bounded by the limit for replies.
+//! The [effort](crate::effort) of Redis commands. Only those that walk keys, lists or sorted sets count: all others are bounded by the limit for replies.
 
 use super::Keyspace;
 use super::args::Args;
@@ -18,6 +18,12 @@ impl Keyspace {
             "scan" => self.scanning(args),
             "dbsize" => matching("*", self.tables.keys.iter().map(|(name, _)| &**name)),
             "lrem" => self.walking(args, u64::MAX),
+            "zcount" => self.walking(args, u64::MAX),
+            "zrange" | "zrevrange" | "zrangebyscore" | "zrevrangebyscore" => {
+                let limit = (4..args.len()).rfind(|at| args.is(*at, "limit")).map(|at| at + 1);
+                let start = limit.or((!args.text(0).ends_with("byscore")).then_some(2));
+                self.walking(args, start.map_or(0, |at| args.integer(at).map_or(0, |it| it as u64)))
+            }
             "lrange" | "lindex" => self.walking(args, args.integer(2).map_or(0, i64::unsigned_abs)),
             _ => 0,
         }

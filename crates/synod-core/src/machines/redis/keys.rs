@@ -1,6 +1,7 @@
 //! Keys of any type: finding, creating and deleting them, their time to live, and listing them.
 
 use super::args::{Args, Outcome, SYNTAX, WRONG_TYPE, fail, glob, integer};
+use super::decimals::Score;
 use super::*;
 
 fn hash(key: &str) -> u64 {
@@ -63,7 +64,7 @@ impl Keyspace {
         self.tables.rows.get(key).map_or(0, |row| row.len)
     }
 
-    /// Records that a command has changed the key at a position, which now has this many more elements. An empty list or hash is deleted.
+    /// Records that a command has changed the key at a position, which now has this many more elements. An empty key is deleted, unless it is a stream.
     pub(super) fn changed(&mut self, args: &Args<'_>, at: usize, key: Serial, more: i64, out: &mut Out) {
         self.announce(args, at, out);
         let Some(row) = self.tables.rows.edit(key) else { return };
@@ -106,6 +107,7 @@ impl Keyspace {
             Type::String => row.value.iter().map(|item| item.held).collect(),
             Type::Hash => named(&self.tables.fields, key).map(|(_, (_, item))| item.held).collect(),
             Type::List => self.elements(key).map(|(_, item)| item.held).collect(),
+            Type::Set | Type::SortedSet => self.members(key, Score::ALL).map(|(_, item)| item.held).collect(),
             Type::Stream => self.entries(key, Id::MIN, Id::MAX).map(|(_, body)| Stored::Body(body)).collect(),
         }
     }
@@ -122,6 +124,10 @@ impl Keyspace {
             Some(Type::List) => {
                 let positions: Vec<u64> = self.elements(key).map(|(at, _)| at).collect();
                 positions.into_iter().for_each(|at| _ = self.tables.elements.del(&(key, at)));
+            }
+            Some(Type::Set | Type::SortedSet) => {
+                let places: Vec<_> = self.members(key, Score::ALL).map(|(place, _)| place).collect();
+                places.into_iter().for_each(|place| _ = self.take_member(key, place));
             }
             Some(Type::Stream) => self.clear_stream(key),
             _ => {}

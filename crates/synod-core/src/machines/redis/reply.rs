@@ -116,6 +116,16 @@ impl Reply {
         if self.resp3 { self.counted(b'%', len as u64) } else { self.array(2 * len) }
     }
 
+    /// Begins a set.
+    pub(super) fn set(&mut self, len: usize) -> &mut Reply {
+        self.counted(if self.resp3 { b'~' } else { b'*' }, len as u64)
+    }
+
+    /// A number that may have a fraction.
+    pub(super) fn double(&mut self, text: &str) -> &mut Reply {
+        if self.resp3 { self.line(b',', text.as_bytes()) } else { self.bulk(text) }
+    }
+
     /// Begins a message that no command has asked for.
     pub fn push(&mut self, len: usize) -> &mut Reply {
         self.counted(if self.resp3 { b'>' } else { b'*' }, len as u64)

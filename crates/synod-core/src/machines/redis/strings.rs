@@ -65,6 +65,16 @@ impl Keyspace {
         Ok(self.find(args, at, Type::String)?.and_then(|key| Some((key, self.tables.rows.get(key)?.value?))))
     }
 
+    pub(super) fn strlen(&self, args: &Args<'_>, reply: &mut Reply) -> Outcome {
+        reply.count(self.string(args, 1)?.map_or(0, |(_, item)| match item.held {
+            Stored::Body(body) => self.tables.bodies.get(body).map_or(0, |body| body.view().len.into()),
+            Stored::Number(number) => {
+                decimals::text(&item).unwrap_or_else(|| number.to_string()).len() as u64
+            }
+        }));
+        Ok(())
+    }
+
     /// Makes the key at a position a string with this value, whatever it was. Its time to live stays.
     pub(super) fn assign(
         &mut self,

@@ -3,11 +3,15 @@
 import asyncio
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 
 import celery
 import redis
 import redis_lock
+from agno.db.redis import RedisDb
+from agno.db.schemas import UserMemory
 from faststream.redis import RedisBroker, StreamSub
+from huey import RedisHuey
 
 url = sys.argv[1]
 r = redis.Redis.from_url(url)
@@ -52,3 +56,22 @@ async def stream() -> None:
 
 
 asyncio.run(stream())
+
+huey = RedisHuey("tasks", url=url)
+
+
+@huey.task()
+def double(number: int) -> int:
+    return 2 * number
+
+
+later = double.schedule((21,), eta=datetime(2100, 1, 1))
+huey.execute(huey.dequeue())
+print(huey.scheduled_count(), huey.read_schedule(datetime(2099, 1, 1)))
+for task in huey.read_schedule(due := datetime(2101, 1, 1)):
+    huey.execute(task, due)
+print(later.get(), huey.scheduled_count())
+
+memories = RedisDb(db_url=url)
+memories.upsert_user_memory(UserMemory(memory_id="tea", memory="likes tea", user_id="ada"))
+print([one.memory for one in memories.get_user_memories(user_id="ada")])
