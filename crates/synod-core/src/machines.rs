@@ -23,6 +23,7 @@ pub mod queue;
 pub mod redis;
 pub mod schedule;
 pub mod space;
+mod suspects;
 pub mod text;
 pub mod topic;
 mod under;
@@ -39,5 +40,6 @@ pub(crate) use breaker::{Breakers, LOOKS_MAX, Mishap, first_fresh};
 pub(crate) use common::{EVERY, Named, capability, forget_at, hold, is_surplus, let_go, passed, same};
 pub(crate) use fence::{Mismatch, mismatch};
 pub(crate) use page::{Pager, behind, named};
+pub(crate) use suspects::Suspects;
 
 pub use crate::registry::{COMMANDS, Command, EVENTS, GUARDS, Machines, NAMES, QUERIES, Query};

@@ -25,6 +25,10 @@ choice! {
         Firing = "firing",
         /// Whether the tasks may run that restored tasks lead to.
         Restore = "restore",
+        /// Whether a full topic deletes messages that a group has not finished.
+        Backlog = "backlog",
+        /// Whether the refused commands of a decided ballot are tried again.
+        Ballot = "ballot",
     }
 }
 
@@ -64,6 +68,8 @@ impl Matter {
             Matter::Price => ["go on for a day without counting its cost", "no more"],
             Matter::Firing => ["fire now", "skip"],
             Matter::Restore => ["run them", "cancel them"],
+            Matter::Backlog => ["delete the oldest", "refuse new ones"],
+            Matter::Ballot => ["try again", "drop them"],
             _ => shared::Matter::ALL[self as usize].options(),
         }
     }

@@ -271,7 +271,10 @@ impl Pair {
                 }
             }
         }
-        self.ballots.retain(|ballot| ballot.state == "open" || ballot.ended + KEEP_MS + ballot.away > now);
+        let is_asked = |ballot: &Ballot| ballot.choice == Some(0) && ballot.opening.then == Some(false);
+        self.ballots.retain(|ballot| {
+            ballot.state == "open" || is_asked(ballot) || ballot.ended + KEEP_MS + ballot.away > now
+        });
     }
 
     fn win(&mut self, at: usize, won: usize, now: u64) {

@@ -29,6 +29,12 @@ use webhooks::{PushAction, push_actions};
 const AGENTS: [&str; 3] = ["heron", "wren", "robin"];
 const DEPTH_MAX: u32 = 3;
 const EXPIRE_MS: u64 = 30 * 86_400_000;
+/// The sender of all mail that expires. Its mailbox gets the notices, and is not modelled.
+const HASTY: usize = usize::MAX;
+
+fn sender(from: usize) -> &'static str {
+    AGENTS.get(from).copied().unwrap_or("swift")
+}
 
 #[derive(Clone, Debug)]
 enum Action {
@@ -141,7 +147,8 @@ impl Pair {
                 if let Some(ms) = expires_ms {
                     body["expires_ms"] = ms.into();
                 }
-                let sent = self.world.try_as(AGENTS[from], "mail.send", body).unwrap();
+                let from = if expires_ms.is_some() { HASTY } else { from };
+                let sent = self.world.try_as(sender(from), "mail.send", body).unwrap();
                 self.sent(&sent["message"], from, to, expires_ms.unwrap_or(EXPIRE_MS), None);
                 let unread = |mail: &&Mail| mail.to == to && ["waiting", "leased"].contains(&mail.state);
                 assert_eq!(sent["waiting"], self.model.mails.iter().filter(unread).count());
@@ -204,7 +211,7 @@ impl Pair {
             }
             Action::Cancel { message } => {
                 let Some((id, from, state)) = self.any(message) else { return self.pulse() };
-                let reply = self.world.try_as(AGENTS[from], "mail.cancel", json!({"message": id}));
+                let reply = self.world.try_as(sender(from), "mail.cancel", json!({"message": id}));
                 match state {
                     "waiting" => {
                         assert_eq!(reply.unwrap()["state"], "cancelled");
@@ -223,7 +230,7 @@ impl Pair {
                 if dead {
                     let now = self.model.now;
                     let mail = self.model.mail(id);
-                    (mail.state, mail.attempts, mail.at) = ("waiting", 0, now);
+                    (mail.state, mail.attempts, mail.at, mail.is_suspect) = ("waiting", 0, now, false);
                     mail.expires = now + mail.span;
                 }
             }
@@ -256,6 +263,9 @@ impl Pair {
 
     fn reply(&mut self, grant: usize, fenced: bool) {
         let Some((agent, id, fence)) = self.grant(grant) else { return self.pulse() };
+        if self.model.mail(id).from == HASTY {
+            return self.pulse();
+        }
         let mut body = json!({"message": id, "body": 1});
         if fenced {
             body["fence"] = fence.into();
@@ -280,7 +290,9 @@ impl Pair {
     /// Adds a sent message to the model.
     fn sent(&mut self, id: &Value, from: usize, to: usize, span: u64, follows: Option<(u64, u32)>) {
         self.model.mention(to);
-        self.model.mention(from);
+        if from != HASTY {
+            self.model.mention(from);
+        }
         let id = id.as_u64().unwrap();
         assert!(self.model.mails.last().is_none_or(|last| last.id < id), "numbers rise");
         let now = self.model.now;
@@ -299,6 +311,7 @@ impl Pair {
             reply_to,
             returned_to: None,
             reasons: 0,
+            is_suspect: false,
         });
         let ask = self.model.asks.iter().find(|ask| Some(ask.message) == reply_to);
         if let Some(ask) = ask {

@@ -40,6 +40,7 @@ mod rights;
 mod schedules;
 mod skip;
 mod steps;
+mod suspects;
 mod texts;
 mod time;
 mod topics;

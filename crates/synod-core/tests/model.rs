@@ -2,7 +2,7 @@
 //!
 //! Both get the same random commands.
 //! After every entry they must agree on refusals, on claimed tasks and their order, on waiting claims, and on the state of each task.
-//! The model covers push with priority, delay, attempts and backoff; claims with and without waiting; finish, fail, release, extend, cancel, retry, pause and withdrawal; expired leases; and the turns of retries.
+//! The model covers push with priority, delay, attempts and backoff; claims with and without waiting; finish, fail, release, extend, cancel, retry, pause and withdrawal; expired leases and the suspects that they leave; and the turns of retries.
 //! It does not cover concurrency keys, dependencies, capabilities and sessions: the golden scripts do.
 
 use crate::common::play::{array, games, pick_recent};
@@ -67,6 +67,8 @@ struct Task {
     /// While waiting: when it becomes ready.
     at: u64,
     lease: Option<Lease>,
+    /// The attempt that follows a lost lease.
+    suspect_at: Option<u32>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -128,6 +130,8 @@ impl Model {
         for (_, id) in due {
             if self.task(id).lease.is_some() {
                 self.attempt_over(id, false, None);
+                let task = self.task(id);
+                task.suspect_at = (task.state != "dead").then_some(task.attempts + 1);
             } else {
                 self.task(id).state = "ready";
             }
@@ -138,23 +142,28 @@ impl Model {
     /// Serves waiting claims in order.
     fn serve(&mut self) {
         self.waiting.sort_by_key(|waiter| waiter.ticket);
-        while !self.paused && !self.waiting.is_empty() && self.tasks.iter().any(|task| task.state == "ready")
+        while !self.paused
+            && let Some(at) = self.first_able()
         {
-            let waiter = self.waiting.remove(0);
+            let waiter = self.waiting.remove(at);
             let tasks = self.take(waiter.agent, waiter.max, waiter.span);
             self.expected.push((waiter.ticket, tasks));
         }
     }
 
+    fn first_able(&self) -> Option<usize> {
+        let ready = || self.tasks.iter().filter(|task| task.state == "ready");
+        self.waiting.iter().position(|waiter| ready().any(|task| self.admits(waiter.agent, task)))
+    }
+
     fn take(&mut self, agent: usize, max: usize, span: u64) -> Vec<Grant> {
         let mut taken = Vec::new();
         while !self.paused && taken.len() < max {
-            let ready = self.tasks.iter_mut().filter(|task| task.state == "ready");
-            let Some(best) =
-                ready.min_by_key(|task| (255 - task.priority, self.was_retry && task.attempts > 0, task.id))
-            else {
-                break;
-            };
+            let ready = self.tasks.iter().filter(|task| task.state == "ready" && self.admits(agent, task));
+            let best =
+                ready.min_by_key(|task| (255 - task.priority, self.was_retry && task.attempts > 0, task.id));
+            let Some(id) = best.map(|task| task.id) else { break };
+            let best = self.tasks.iter_mut().find(|task| task.id == id).unwrap();
             self.was_retry = best.attempts > 0;
             best.state = "leased";
             best.attempts += 1;
@@ -165,10 +174,20 @@ impl Model {
         taken
     }
 
+    /// A suspect in its last attempt, or after its third, shares its worker with no other suspect.
+    fn admits(&self, agent: usize, task: &Task) -> bool {
+        let is_at_risk = |task: &Task| task.suspect_at.is_some_and(|at| at > 3 || at == task.attempts_max);
+        let mut held =
+            self.tasks.iter().filter(|it| it.lease.as_ref().is_some_and(|lease| lease.agent == agent));
+        task.suspect_at.is_none()
+            || !held.any(|it| it.suspect_at.is_some() && (is_at_risk(it) || is_at_risk(task)))
+    }
+
     fn attempt_over(&mut self, id: u64, fatal: bool, retry_ms: Option<u64>) {
         let now = self.now;
         self.task(id).lease.take().expect("an attempt was under way");
         let task = self.task(id);
+        task.suspect_at = None;
         if fatal || task.attempts >= task.attempts_max {
             task.state = "dead";
             return;
@@ -211,6 +230,7 @@ impl Pair {
         let id = stats["tasks"][0]["task"].as_u64().unwrap();
         let mut model = Model { now: world.time, ..Model::default() };
         model.tasks.push(Task {
+            suspect_at: None,
             id,
             state: "ready",
             priority: 0,
@@ -245,6 +265,7 @@ impl Pair {
                     backoff_ms,
                     at: now + delay_ms,
                     lease: None,
+                    suspect_at: None,
                 });
             }
             Action::Claim { agent, max, lease_ms, wait_ms } => {
@@ -296,7 +317,7 @@ impl Pair {
                 if self.model.holds(id, agent, fence) {
                     assert_eq!(reply.unwrap()["state"], "ready");
                     let task = self.model.task(id);
-                    (task.state, task.lease) = ("ready", None);
+                    (task.state, task.lease, task.suspect_at) = ("ready", None, None);
                     task.attempts -= 1;
                 } else {
                     assert_eq!(reply.unwrap_err(), Code::Stale);
@@ -323,7 +344,7 @@ impl Pair {
                 let ended = matches!(task.state, "done" | "dead" | "cancelled");
                 assert_eq!(reply[if ended { "ended" } else { "tasks" }][0], id);
                 if !ended {
-                    (task.state, task.lease) = ("cancelled", None);
+                    (task.state, task.lease, task.suspect_at) = ("cancelled", None, None);
                 }
             }
             Action::Retry { task } => {

@@ -210,7 +210,7 @@ impl Pair {
                         continue;
                     };
                     self.let_go(number, &lease);
-                    self.model.fails(item, &at, false, now);
+                    self.model.loses(item, &at, now);
                 }
             }
             Action::Withdraw { wait } => {
@@ -268,7 +268,7 @@ impl Pair {
         let taken = self.world.run_as(&wait.who, "pipeline.take", &fields);
         if taken.is_null() {
             assert!(wait_ms > 0, "only a request with `wait_ms` waits");
-            let left = self.model.available(wait.pipeline, wait.stage.as_deref());
+            let left = self.model.available(&wait);
             assert!(left.is_empty(), "no request waits while a job can be taken: {left:?}");
             self.model.line.push(wait);
             return;
@@ -315,7 +315,7 @@ impl Pair {
         let jobs = jobs.as_array().expect("a list of jobs");
         assert!(jobs.len() <= wait.max, "no worker gets more than requested");
         for shown in jobs {
-            let available = self.model.available(wait.pipeline, wait.stage.as_deref());
+            let available = self.model.available(wait);
             let oldest = available.first().map(|(item, _)| *item);
             let (job_number, item) = (number(&shown["job"]), number(&shown["item"]));
             let is_retry = |(item, at): &(u64, model::At)| self.model.items[item].jobs[at].attempts > 0;
@@ -353,7 +353,7 @@ impl Pair {
             job.state = State::Leased(lease);
         }
         if jobs.len() < wait.max {
-            let left = self.model.available(wait.pipeline, wait.stage.as_deref());
+            let left = self.model.available(wait);
             assert!(left.is_empty(), "no job is held back: {left:?}");
         }
     }
@@ -372,6 +372,8 @@ impl Pair {
                     other.ticket < wait.ticket
                         && other.pipeline == wait.pipeline
                         && other.stage.as_ref().is_none_or(|stage| *stage == text(&job["stage"]))
+                        // A request may be passed over for a suspect.
+                        && job["attempt"] == 1
                 };
                 let first = self.model.line.iter().find(before);
                 assert!(first.is_none(), "first come, first served: {first:?} before {wait:?}");
@@ -382,7 +384,7 @@ impl Pair {
             self.granted(&taken["jobs"], &Wait { stage, ..wait }, None, now);
         }
         for wait in &self.model.line {
-            let left = self.model.available(wait.pipeline, wait.stage.as_deref());
+            let left = self.model.available(wait);
             assert!(left.is_empty(), "no request waits while a job can be taken: {left:?}");
         }
     }
@@ -480,7 +482,7 @@ impl Pair {
 
     fn give_back(&mut self, item: u64, at: &At) {
         let job = self.job(item, at);
-        job.state = State::Ready;
+        (job.state, job.suspect) = (State::Ready, None);
         job.attempts -= 1;
     }
 

@@ -20,7 +20,7 @@ use crate::rules::Rules;
 use crate::spec::Spec;
 
 impl Fold {
-    /// After an upgrade: applies new rules to the budgets and credentials that exist.
+    /// After an upgrade: applies new rules to what exists.
     pub(super) fn adapt(&mut self, before: Rules) {
         let rules = self.settings().rules();
         if !before.keeps_confinements() && rules.keeps_confinements() {
@@ -34,6 +34,10 @@ impl Fold {
         }
         if !before.guards_blobs() && rules.guards_blobs() {
             self.machines.note_named_blobs();
+            self.commit();
+        }
+        if !before.keeps_unread() && rules.keeps_unread() {
+            self.machines.with_topic(|topics| topics.note_old_defaults());
             self.commit();
         }
         let narrows = !before.budgets_by_counter() && rules.budgets_by_counter();

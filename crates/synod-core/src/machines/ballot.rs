@@ -45,8 +45,8 @@ pub use vocabulary::*;
 use crate::calendar::dated;
 use crate::ids::{Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Verdict, View};
-use crate::machines::passed;
 use crate::machines::space::Commands;
+use crate::machines::{Matter, Question, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{Refusal, denied, not_found};
@@ -90,7 +90,7 @@ impl Hooks for Ballots {
             *budget -= 1;
             match self.tables.counts.get(ballot).map(|count| count.state) {
                 Some(State::Open) => self.lapse(ballot, moment, settings, out),
-                _ if self.is_postponed(ballot) => self
+                _ if self.has_pending_commands(ballot) => self
                     .tables
                     .timers
                     .set(ballot, moment.time.plus(settings.ballot_keep_ms.max(crate::settings::DAY))),
@@ -123,6 +123,10 @@ impl Hooks for Ballots {
             Reaction::Postponed { ballot } => self.postpone(*ballot),
             // It follows every resume, unless the space stays paused.
             Reaction::SpacePaused(false) => self.follow_postponed(out),
+            Reaction::Decided { matter: Matter::Ballot, subject, yes, .. } => {
+                self.answered(subject, *yes, out)
+            }
+            Reaction::Unasked { matter: Matter::Ballot, subject } => self.answered(subject, false, out),
             _ => {}
         }
     }
@@ -132,10 +136,10 @@ impl Hooks for Ballots {
         key: Serial,
         result: Result<(), &Refusal>,
         moment: Timestamp,
-        _: &Settings,
+        settings: &Settings,
         out: &mut Out,
     ) {
-        self.followed(key, result, moment.index, out);
+        self.followed(key, result, moment.index, settings, out);
     }
 
     fn carries<'c, 'a>(command: &'c Self::Command<'a>) -> Vec<&'c Commands<'a>> {

@@ -20,6 +20,7 @@
 //! A mailbox works like a FIFO message group: messages are delivered in the order in which they were sent.
 //! While messages are leased, only the same reader (agent and session) gets more. So two readers never process mail of one mailbox at the same time, and no message overtakes another.
 //! A message that comes back, by `nack` or because its lease ended, is delivered again before all later ones. If its next delivery is delayed, the later ones wait, too.
+//! A message whose lease was lost may have killed its reader, so it is delivered alone. The sender of a message that expires unread gets a notice.
 //! After `mail_attempts_max` attempts it becomes a dead letter with the reasons of all attempts, and delivery continues with the next message.
 //!
 //! A `receive` that finds no messages waits under its ticket.
@@ -162,6 +163,11 @@ tables! {
         hooks: Table<HookRow>,
         /// How many of them have an endpoint, by principal; under the empty name, in total.
         hook_counts: Map<Box<str>, u64>,
+    } later {
+        /// Messages whose previous lease was lost: they are delivered alone.
+        suspects: Ordered<Serial>,
+        /// Sender and recipient of the messages that have expired in the current request.
+        expired: Table<(Box<str>, Box<str>)>,
     }
 }
 
@@ -169,10 +175,17 @@ machine!(Mail = 4 "mail");
 
 impl Hooks for Mail {
     fn settle(&mut self, moment: Timestamp, settings: &Settings, out: &mut Out) {
-        self.answer_requests(moment.time, settings, out);
-        self.offer(moment.time, settings, out);
-        // After `receive` requests, which take precedence.
-        self.serve_webhook_senders(moment.time, settings, out);
+        loop {
+            self.report_expired(moment, settings, out);
+            self.answer_requests(moment.time, settings, out);
+            self.offer(moment.time, settings, out);
+            // After `receive` requests, which take precedence.
+            self.serve_webhook_senders(moment.time, settings, out);
+            // Both may have found more expired messages.
+            if self.tables.expired.is_empty() {
+                return;
+            }
+        }
     }
 
     fn wake(&mut self, moment: Timestamp, settings: &Settings, budget: &mut u64, out: &mut Out) {

@@ -52,7 +52,7 @@ use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Out, Room, Unpark, Verdict, View};
 use crate::machines::Breakers;
 use crate::machines::Halt;
-use crate::machines::{LostLease, Of, passed};
+use crate::machines::{LostLease, Of, Suspects, passed};
 use crate::pauses::Gap;
 use crate::reaction::Reaction;
 use crate::refusal::{Refusal, not_found};
@@ -141,6 +141,9 @@ tables! {
         breakers: Breakers,
         /// Stages whose last grant was a retry.
         retried_last: Ordered<Serial>,
+    } later {
+        /// Jobs whose previous lease was lost.
+        suspects: Suspects,
     }
 }
 

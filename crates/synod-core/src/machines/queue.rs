@@ -342,6 +342,10 @@ tables! {
         erasable_from: Cell<u64>,
         /// The newest serial before that upgrade.
         erasable_above: Cell<u64>,
+        /// Tasks whose previous lease was lost.
+        suspects: super::Suspects,
+        /// How many ended tasks of a queue the memory of the leading node can hold; 0 if it has not said.
+        kept_by_memory: Cell<u64>,
     }
 }
 

@@ -30,7 +30,7 @@
 //!
 //! Members that find no message wait, ordered by ticket, and are served at the end of the request that brings one.
 //! Messages leased to a session are returned in the entry in which the session ends.
-//! Retention has priority: a trimmed message is not delivered again, and counts as `missed` for each group that had not finished it.
+//! The default limits wait for groups ([`backlog`]). Otherwise, a trimmed message is not delivered again, and counts as `missed` for each group that had not finished it.
 //! The cost of a publish does not depend on the number of groups: groups over patterns look for new messages when they fetch ([`discover`]).
 //!
 //! Invariants:
@@ -42,9 +42,10 @@
 //!
 //! Not included: the meaning of a body; exactly-once delivery over a network (put the ack and its effect into one transaction); order between messages of different keys in a group; push to external addresses.
 //!
-//! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `suspects` (messages that go alone), `life` (state transitions of a message in a group), `ask`, `why`, `check`.
+//! Modules: `vocabulary`, `rows`, `names` (topics, patterns, cursors), `publish`, `discover` (which groups find new messages), `keep` (retention), `backlog` (what retention leaves to groups), `manage`, `read`, `group` (members and positions), `fetch`, `bound` (limit of unfinished messages), `hold` (commands of a message's holder), `suspects` (messages that go alone), `life` (state transitions of a message in a group), `ask`, `why`, `check`.
 
 mod ask;
+mod backlog;
 mod blame;
 mod bound;
 mod check;
@@ -70,7 +71,7 @@ use crate::codec::Wire;
 use crate::ids::{Fence, Index, Millis, Serial, Timestamp};
 use crate::machine::{Context, Hooks, Machine, Out, Room, Unpark, Verdict, View};
 use crate::machines::Breakers;
-use crate::machines::passed;
+use crate::machines::{Matter, passed};
 use crate::pauses::{Gap, Pauses};
 use crate::reaction::Reaction;
 use crate::record::{Field, Record};
@@ -78,6 +79,7 @@ use crate::refusal::{self, Refusal};
 use crate::settings::Settings;
 use crate::tables::{Cell, Map, Ordered, Sequences, Table, Timers};
 use crate::{machine, tables};
+use backlog::{Backlog, Defaults};
 use rows::{DeadRow, GroupRow, HeldRow, Lost, Member, PastAttempt, Spot, Tally, TopicRow, Waiter};
 
 tables! {
@@ -174,6 +176,10 @@ tables! {
     } later {
         /// (group, row): messages whose last attempt has ended with a lost lease.
         suspects: Ordered<(Serial, Serial)>,
+        /// The limits that each topic took from the settings.
+        defaults: Table<Defaults>,
+        /// Topics whose backlog a person was asked about.
+        backlogs: Table<Backlog>,
     }
 }
 
@@ -192,7 +198,7 @@ impl Hooks for Topics {
                 Some(State::Leased) => self.expire(what, "lease", now, settings, out),
                 Some(_) => self.make_ready(what),
                 None => {
-                    self.keep_bounds(what, moment, out);
+                    self.keep_bounds(what, moment, settings, out);
                     self.keep_age(what, moment, out);
                     self.reset_timer(what, now);
                 }
@@ -226,6 +232,12 @@ impl Hooks for Topics {
             Reaction::Recalled { agent } => {
                 let rows: Vec<Serial> = self.leases_of(agent).collect();
                 rows.into_iter().for_each(|row| self.put_back(row, moment.time, out));
+            }
+            Reaction::Decided { matter: Matter::Backlog, ref subject, yes, .. } => {
+                self.answered(subject, Some(yes), moment.time);
+            }
+            Reaction::Unasked { matter: Matter::Backlog, ref subject } => {
+                self.answered(subject, None, moment.time)
             }
             _ => {}
         }

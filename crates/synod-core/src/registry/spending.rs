@@ -3,7 +3,7 @@
 use super::{Command, Machines};
 use crate::ids::Serial;
 use crate::machine::Machine;
-use crate::machines::{fleet, pipeline, queue};
+use crate::machines::{fleet, pipeline, queue, topic};
 use crate::usage::{LostLease, Of, Place, Places, Spent, Usage};
 
 impl Machines {
@@ -125,5 +125,11 @@ impl Machines {
     pub(crate) fn with_fleet<T>(&mut self, act: impl FnOnce(&mut fleet::Fleet) -> T) -> T {
         self.concerned |= 1 << fleet::Fleet::TAG;
         act(&mut self.fleet)
+    }
+
+    /// Changes topics outside of their commands.
+    pub(crate) fn with_topic<T>(&mut self, act: impl FnOnce(&mut topic::Topics) -> T) -> T {
+        self.concerned |= 1 << topic::Topics::TAG;
+        act(&mut self.topic)
     }
 }

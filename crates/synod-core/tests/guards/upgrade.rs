@@ -1,4 +1,4 @@
-//! Entries of fold version 6 keep their results, and the new rules hold for what exists from the upgrade on.
+//! Entries of older fold versions keep their results, and the new rules hold for what exists from the upgrade on.
 
 use crate::common::{OWNER, Who, World};
 use serde_json::json;
@@ -61,4 +61,27 @@ fn old_entries_pass_the_guards_that_they_passed() {
     assert_eq!(world.query("kv.get", r#"{"key":"k"}"#), Err(Code::NotFound));
     assert_eq!(world.call(NIGHT, "kv.delete", r#"{"key":"k"}"#).unwrap_err().code, Code::Denied);
     world.check_replay();
+}
+
+#[test]
+fn unsafe_defaults_of_retention_change_and_explicit_limits_stay() {
+    for (given, expected) in [(100_000, 100_000_000), (500, 500)] {
+        let mut world = World::under(Rules::V0_4);
+        world.set("task_keep_max", given);
+        world.run_as(OWNER, "topic.create", r#"{"topic":"own","max_age_ms":60000}"#);
+        for topic in ["usual", "own"] {
+            world.run_as(OWNER, "topic.publish", json!({"topic": topic, "body": 1}));
+            world.run_as(OWNER, "topic.join", json!({"group": topic, "topic": topic}));
+        }
+        world.rules = Rules::V0_5;
+        world.restart();
+        world.save_load();
+        assert_eq!(world.fold.settings().task_keep_max, expected);
+        world.time += 8 * 86_400_000;
+        world.pulse();
+        for (group, missed) in [("usual", 0), ("own", 1)] {
+            assert_eq!(world.asked("topic.group", json!({"group": group}))["missed"], missed, "{group}");
+        }
+        world.check_replay();
+    }
 }

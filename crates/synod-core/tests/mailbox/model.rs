@@ -1,6 +1,6 @@
 //! The model: lists of messages and waiting requests, without indexes.
 
-use super::push::{Push, WebhookSender};
+use super::push::{Push, WEBHOOK_SENDER, WebhookSender};
 use crate::common::play::Restarts;
 use std::collections::BTreeMap;
 
@@ -28,6 +28,8 @@ pub struct Mail {
     /// The ticket of the `request` that got it as its reply.
     pub returned_to: Option<u64>,
     pub reasons: u32,
+    /// Whether its previous lease was lost.
+    pub is_suspect: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -112,7 +114,7 @@ impl Model {
         for id in ids {
             let mail = self.mail(id);
             match &mail.lease {
-                Some(Lease { until: Some(until), .. }) if *until <= now => self.comes_back(id, 0),
+                Some(Lease { until: Some(until), .. }) if *until <= now => self.loses(id),
                 None if mail.state == "waiting" && mail.expires <= now => self.dies(id, true),
                 _ => {}
             }
@@ -125,13 +127,19 @@ impl Model {
         self.answers.insert(ask.ticket, Answer::Reply { message: ask.message, state, reply: None });
     }
 
+    fn loses(&mut self, id: u64) {
+        let is_pushed = self.mail(id).lease.as_ref().is_some_and(|lease| lease.session == WEBHOOK_SENDER);
+        self.comes_back(id, 0);
+        self.mail(id).is_suspect = !is_pushed;
+    }
+
     /// An attempt has failed.
     pub fn comes_back(&mut self, id: u64, pause: u64) {
         let now = self.now;
         let pushed = self.endpoints[self.mail(id).to].is_some();
         let attempts_max = if pushed { super::push::ATTEMPTS_MAX } else { ATTEMPTS_MAX };
         let mail = self.mail(id);
-        mail.lease = None;
+        (mail.lease, mail.is_suspect) = (None, false);
         mail.reasons += 1;
         if mail.attempts >= attempts_max {
             self.dies(id, false);
@@ -207,7 +215,7 @@ impl Model {
         mail.attempts
     }
 
-    /// The next message for this reader: the oldest waiting one, unless it is delayed or another reader holds messages of the mailbox.
+    /// The next message for this reader: the oldest waiting one, unless it is delayed, another reader holds messages of the mailbox, or a suspect goes alone.
     pub fn next(&self, agent: usize, session: u64) -> Option<u64> {
         let mine = |mail: &&Mail| mail.to == agent;
         let others = self.mails.iter().filter(mine).filter_map(|mail| mail.lease.as_ref());
@@ -215,7 +223,9 @@ impl Model {
             return None;
         }
         let waiting = self.mails.iter().filter(mine).filter(|mail| mail.state == "waiting");
-        waiting.min_by_key(|mail| mail.id).filter(|mail| mail.at <= self.now).map(|mail| mail.id)
+        let next = waiting.min_by_key(|mail| mail.id).filter(|mail| mail.at <= self.now)?;
+        let mut held = self.mails.iter().filter(mine).filter(|mail| mail.lease.is_some());
+        (next.expires <= self.now || !held.any(|mail| mail.is_suspect || next.is_suspect)).then_some(next.id)
     }
 
     pub fn take(
@@ -254,6 +264,7 @@ impl Model {
             if leased || (mail.returned_to == Some(ticket) && mail.state == "read") {
                 (mail.state, mail.lease, mail.returned_to) = ("waiting", None, None);
                 mail.attempts -= 1;
+                mail.is_suspect = false;
                 mail.at = now;
             }
         }
@@ -271,7 +282,7 @@ impl Model {
             mail.to == agent && lease.is_some_and(|lease| lease.session == session && lease.until.is_none())
         };
         let ids: Vec<u64> = self.mails.iter().filter(bound).map(|mail| mail.id).collect();
-        ids.into_iter().for_each(|id| self.comes_back(id, 0));
+        ids.into_iter().for_each(|id| self.loses(id));
     }
 
     pub fn restart(&mut self, was: u64) {

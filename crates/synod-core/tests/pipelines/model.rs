@@ -96,6 +96,8 @@ pub struct Job {
     pub missing: usize,
     /// Its number, once the machine has assigned it.
     pub number: u64,
+    /// If its previous lease was lost: whether it is at risk.
+    pub suspect: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -201,7 +203,10 @@ impl Item {
                     }
                     if let Some((inputs, missing, runs)) = self.made_of(stage, &place) {
                         let state = if runs { State::Ready } else { State::Skipped };
-                        new.push(((stage, place), Job { state, attempts: 0, inputs, missing, number: 0 }));
+                        new.push((
+                            (stage, place),
+                            Job { state, attempts: 0, inputs, missing, number: 0, suspect: None },
+                        ));
                     }
                 }
             }
@@ -222,7 +227,7 @@ impl Item {
         let again = |job: &&mut Job| matches!(job.state, State::Dead | State::Cancelled);
         let mut any = self.end.is_some();
         for job in self.jobs.values_mut().filter(again) {
-            (job.state, job.attempts) = (State::Ready, 0);
+            (job.state, job.attempts, job.suspect) = (State::Ready, 0, None);
             any = true;
         }
         self.end = None;
@@ -286,8 +291,18 @@ impl Model {
             && work.concurrency.is_none_or(|concurrency| self.in_hand(pipeline, stage) < concurrency)
     }
 
-    /// The jobs that can be taken: the item and the place in it.
-    pub fn available(&self, pipeline: usize, stage: Option<&str>) -> Vec<(u64, At)> {
+    /// Whether a suspect would share its worker with another, and one of them is at risk.
+    fn is_kept_apart(&self, job: &Job, who: &str) -> bool {
+        let agent = |handle: &str| handle.split('@').next().map(str::to_owned);
+        let is_held =
+            |job: &&Job| matches!(&job.state, State::Leased(lease) if agent(&lease.who) == agent(who));
+        let held = self.items.values().flat_map(|item| item.jobs.values()).filter(is_held);
+        held.filter_map(|other| other.suspect.zip(job.suspect)).any(|(one, other)| one || other)
+    }
+
+    /// The jobs that a request can take: the item and the place in it.
+    pub fn available(&self, wait: &Wait) -> Vec<(u64, At)> {
+        let (pipeline, stage) = (wait.pipeline, wait.stage.as_deref());
         let mut found = Vec::new();
         for (number, item) in self.items.iter().filter(|(_, item)| item.pipeline == pipeline) {
             for (at, job) in &item.jobs {
@@ -295,6 +310,7 @@ impl Model {
                 if job.state == State::Ready
                     && stage.is_none_or(|stage| stage == name)
                     && self.hands_out(pipeline, name)
+                    && !self.is_kept_apart(job, &wait.who)
                 {
                     found.push((*number, at.clone()));
                 }
@@ -308,6 +324,7 @@ impl Model {
         let work = self.work(item, at.0);
         let of = self.items.get_mut(&item).expect("an item of ours");
         let job = of.jobs.get_mut(at).expect("a job of ours");
+        job.suspect = None;
         if !fatal && job.attempts < work.attempts {
             let pause = (work.backoff_ms << (job.attempts.max(1) - 1)).min(600_000);
             job.state = if pause == 0 { State::Ready } else { State::Waiting(now + pause) };
@@ -322,6 +339,14 @@ impl Model {
                 of.grow();
             }
         }
+    }
+
+    /// The same for an attempt whose lease was lost.
+    pub fn loses(&mut self, item: u64, at: &At, now: u64) {
+        self.fails(item, at, false, now);
+        let most = self.work(item, at.0).attempts;
+        let job = self.items.get_mut(&item).and_then(|item| item.jobs.get_mut(at)).expect("a job");
+        job.suspect = Some(job.attempts >= 3 || job.attempts + 1 >= most);
     }
 
     /// Handles all deadlines that have passed, in order.
@@ -345,6 +370,7 @@ impl Model {
             let job = self.items.get_mut(&item).and_then(|item| item.jobs.get_mut(&at)).expect("a job");
             match job.state {
                 State::Waiting(_) => job.state = State::Ready,
+                State::Leased(Lease { until: Some(until), .. }) if until <= now => self.loses(item, &at, now),
                 _ => self.fails(item, &at, false, now),
             }
         }

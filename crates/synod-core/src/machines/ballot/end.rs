@@ -118,6 +118,9 @@ impl Ballots {
 
     /// Deletes a ballot. Returns the number of its voters.
     pub(super) fn let_go(&mut self, ballot: Serial, out: &mut Out) -> u64 {
+        if self.asked_about(ballot).is_some() {
+            out.react(Reaction::Moot { matter: Matter::Ballot, subject: ballot.to_string().into() });
+        }
         self.clear_votes(ballot);
         self.forget_following(ballot, None);
         self.tables.following.del_under(ballot);

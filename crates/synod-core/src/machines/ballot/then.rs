@@ -2,7 +2,7 @@
 //!
 //! They run because the ballot ends, and a ballot ends only once. So they run once, whatever process is killed.
 //! While a pause stops their author, they wait for the resume.
-//! If they are refused otherwise, the decision stays, and the refusal is stored with it.
+//! If they are refused otherwise, the decision stays, the refusal is stored with it, and a person decides whether they are tried again.
 
 use super::open::digest_of;
 use super::*;
@@ -28,6 +28,13 @@ record! {
         refused: Option<Box<str>>,
         /// Whether they wait for the end of a pause.
         is_postponed: bool,
+    }
+}
+
+impl Following {
+    /// Whether the commands were refused, and wait for a person's answer.
+    pub(super) fn is_asked(&self) -> bool {
+        self.refused.is_some() && self.deferred.is_some()
     }
 }
 
@@ -87,8 +94,9 @@ impl Ballots {
         }
     }
 
-    pub(super) fn is_postponed(&self, ballot: Serial) -> bool {
-        self.tables.following.under(ballot).any(|(_, following)| following.is_postponed)
+    /// Whether the commands of a decided ballot wait for a resume or an answer.
+    pub(super) fn has_pending_commands(&self, ballot: Serial) -> bool {
+        self.tables.following.under(ballot).any(|(_, it)| it.is_postponed || it.is_asked())
     }
 
     /// Tries all postponed commands again. The fold postpones those whose pause goes on.
@@ -118,6 +126,7 @@ impl Ballots {
         ballot: Serial,
         result: Result<(), &Refusal>,
         at: Index,
+        settings: &Settings,
         out: &mut Out,
     ) {
         let Ok((asked, count)) = self.find(ballot) else { return };
@@ -129,9 +138,33 @@ impl Ballots {
         }
         let Some(following) = self.tables.following.edit(&(ballot, won)) else { return };
         (following.at, following.refused) = (Some(at), refused);
-        if let Some(deferred) = following.deferred.take() {
-            deferred.forget(&mut self.tables.bodies);
+        match result {
+            Err(Refusal { code, .. }) if settings.rules().asks_about_refused_ballots() => {
+                let text = format!(
+                    "ballot {ballot} is decided, but its commands were refused as {code}; `synod ballot why {ballot}` has the cause; shall they be tried again?"
+                );
+                out.questions.push(Question::of(Matter::Ballot, ballot.to_string(), text));
+            }
+            _ => self.forget_following(ballot, None),
         }
+    }
+
+    /// Follows a person's answer about refused commands.
+    pub(super) fn answered(&mut self, subject: &str, yes: bool, out: &mut Out) {
+        let ballot = Serial(subject.parse().unwrap_or(0));
+        let Some(won) = self.asked_about(ballot) else { return };
+        if !yes {
+            return self.forget_following(ballot, None);
+        }
+        if let Some(following) = self.tables.following.edit(&(ballot, won)) {
+            (following.at, following.refused) = (None, None);
+        }
+        self.follow(ballot, won, out);
+    }
+
+    /// The option whose commands wait for a person's answer.
+    pub(super) fn asked_about(&self, ballot: Serial) -> Option<u64> {
+        self.tables.following.under(ballot).find(|(_, it)| it.is_asked()).map(|((_, won), _)| *won)
     }
 
     /// Deletes commands that can no longer run: all, or all but those of one option.
@@ -174,7 +207,8 @@ impl Ballots {
             let count = tables.counts.get(*ballot).expect("each ballot has a state");
             assert!((*option as usize) < asked.options.len(), "commands follow an option");
             assert!(asked.then.is_some(), "the terms include the commands");
-            let over = matches!(count.state, State::Decided | State::Cancelled) && !following.is_postponed;
+            let waits = following.is_postponed || following.is_asked();
+            let over = matches!(count.state, State::Decided | State::Cancelled) && !waits;
             assert_eq!(over, following.deferred.is_none(), "commands are kept while they can run");
             let carried = count.choice == Some(*option) && !following.is_postponed;
             assert_eq!(carried, following.at.is_some(), "the commands of the winning option ran");

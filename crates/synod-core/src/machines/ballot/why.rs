@@ -96,6 +96,9 @@ impl Ballots {
         let following = self.tables.following.get(&(ballot, count.choice?))?;
         let commands = following.names.join(", ");
         Some(match (&following.refused, following.at) {
+            (Some(refused), _) if following.is_asked() => format!(
+                "the commands that follow ({commands}) were refused: {refused}; a person can try them again in `synod inbox`"
+            ),
             (Some(refused), _) => format!("the commands that follow ({commands}) were refused: {refused}"),
             (None, Some(at)) => format!("the commands that follow ({commands}) ran at index {at}"),
             (None, None) if following.is_postponed => {

@@ -47,6 +47,9 @@ impl Mail {
         if from == State::Leased {
             self.tables.leases.del(message);
         }
+        if from == State::Leased || to.ended() {
+            self.tables.suspects.del(message);
+        }
         if from == State::Dead {
             self.tables.dead.del(message);
         }
@@ -187,7 +190,10 @@ impl Mail {
         self.note_attempt(message, reason, now);
         let outcome = self.decide_return(message, 0, now, settings);
         out.event(&MailExpired { message, state: outcome.state(), why });
-        self.return_message(message, outcome, now, settings, out);
+        let state = self.return_message(message, outcome, now, settings, out);
+        if state == State::Waiting && settings.rules().isolates_lost_messages() {
+            self.tables.suspects.put(message);
+        }
     }
 
     /// Gives up a message that has expired unread.
@@ -197,6 +203,10 @@ impl Mail {
         let attempt = self.tables.mails.get(message).map_or(0, |row| row.attempts);
         let fence = out.fence();
         self.note(message, fence, Tried { attempt, reader: Serial(0), at: now, reason: REASON.into() });
+        if settings.rules().keeps_unread() && !self.is_notice(message) {
+            let names = (self.sender_of(message).into(), self.box_of(message).into());
+            self.tables.expired.put(message, names);
+        }
         self.die(message, REASON, now, settings, out);
     }
 

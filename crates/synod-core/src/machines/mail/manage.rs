@@ -7,6 +7,9 @@ use crate::machines::clock;
 use crate::reaction::Notice;
 use crate::refusal;
 
+/// A sender with this many unread messages gets no two notices about expired mail in a row, so that they cannot fill the space.
+const UNREAD_MAX: u64 = 1_000;
+
 impl Mail {
     pub(super) fn cancel(&mut self, cx: &Context<'_>, cancel: &Cancel, out: &mut Out) -> Verdict {
         let message = cancel.message;
@@ -91,6 +94,32 @@ impl Mail {
         let Ok(to) = self.box_named(&notice.to, settings) else { return };
         let route = Route { from: 0, to, expires_ms: settings.mail_expire_ms };
         self.notify(route, notice.subject.to_string(), &notice.body, moment, settings, out);
+    }
+
+    /// Whether the node wrote a message, also in the name of an agent.
+    pub(super) fn is_notice(&self, message: Serial) -> bool {
+        self.tables.mails.get(message).is_some_and(|row| row.from == 0)
+            || self.tables.bodies.get(message).is_some_and(|body| body.view().ordinal == NO_ORDINAL)
+    }
+
+    /// Tells the senders of the messages that have expired unread.
+    pub(super) fn report_expired(&mut self, moment: Timestamp, settings: &Settings, out: &mut Out) {
+        let expired: Vec<_> = self.tables.expired.iter().map(|(key, names)| (key, names.clone())).collect();
+        for (message, (from, to)) in expired {
+            self.tables.expired.del(message);
+            if !self.ignores_notices(&from) {
+                let subject = format!("message {message} to `{to}` has expired unread").into();
+                let to = serde_json::to_string(&to).unwrap_or_default();
+                let body = format!("{{\"expired\":{message},\"to\":{to}}}").into();
+                self.tell(&Notice { to: from, subject, body }, moment, settings, out);
+            }
+        }
+    }
+
+    fn ignores_notices(&self, name: &str) -> bool {
+        let Some(&of) = self.tables.names.get(name) else { return false };
+        self.tables.tallies.get(Serial(of.into())).is_some_and(|tally| tally.unread() >= UNREAD_MAX)
+            && self.tables.waiting.under(of).next_back().is_some_and(|(_, newest)| self.is_notice(newest))
     }
 
     /// Tells an agent that a person has to answer a question.

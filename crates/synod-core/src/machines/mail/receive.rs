@@ -116,13 +116,22 @@ impl Mail {
             if row.expires <= receiver.now {
                 self.expire_unread(message, receiver.now, settings, out);
                 expired += 1;
-            } else if row.at > receiver.now || !room.takes(self.weight(message)) {
+            } else if row.at > receiver.now
+                || self.must_wait(of, message)
+                || !room.takes(self.weight(message))
+            {
                 break;
             } else {
                 messages.push(self.deliver(message, receiver, out));
             }
         }
         messages
+    }
+
+    /// Whether a message waits for the leased ones, because it or one of them goes alone.
+    fn must_wait(&self, of: u32, message: Serial) -> bool {
+        let suspects = &self.tables.suspects;
+        self.leased_from(of).next().is_some_and(|held| suspects.has(held) || suspects.has(message))
     }
 
     /// The length of a message's body in bytes.

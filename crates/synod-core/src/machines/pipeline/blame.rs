@@ -1,7 +1,8 @@
-//! The [circuit breaker](Breakers) of each stage, and the turns between its retries and fresh jobs.
+//! The [circuit breaker](Breakers) of each stage, the turns between its retries and fresh jobs, and its [suspects](Suspects).
 
 use super::*;
 use crate::machines::{LOOKS_MAX, Mishap, first_fresh};
+use std::collections::BTreeSet;
 
 impl Pipelines {
     pub(super) fn count_failure(&mut self, cx: &Context<'_>, job: Serial) {
@@ -30,6 +31,29 @@ impl Pipelines {
             return admit(source);
         }
         self.stages_of(source).try_fold(u32::MAX, |most, (_, stage)| Ok(most.min(admit(stage)?)))
+    }
+
+    /// The first ready (item, job) of a stage that is not kept apart from those that an agent holds.
+    pub(super) fn first_for(&self, stage: Serial, agent: Serial) -> Option<(Serial, Serial)> {
+        let Tables { suspects, held, ready, .. } = &self.tables;
+        let first = self.first_ready(stage)?;
+        if !suspects.has(first.1) {
+            return Some(first);
+        }
+        let held: Vec<Serial> =
+            held.under(agent).map(|(_, job)| job).filter(|job| suspects.has(*job)).collect();
+        let line = ready.under(stage).map(|(_, item, job)| (item, job));
+        first_fresh(line, |(_, job)| suspects.admits(*job, held.iter().copied()))
+    }
+
+    /// A job is no suspect any more, so its worker may get one that had to wait.
+    pub(super) fn clear_suspect(&mut self, job: Serial) {
+        if self.tables.suspects.del(job) {
+            let others = self.tables.suspects.iter().filter_map(|(other, _)| self.tables.jobs.get(other));
+            for stage in others.map(|row| row.stage).collect::<BTreeSet<_>>() {
+                self.tables.touched.put(stage);
+            }
+        }
     }
 
     fn is_retry(&self, job: Serial) -> bool {

@@ -28,6 +28,9 @@ impl Pipelines {
             self.tables.ready.put((stage, item, job));
             self.tables.touched.put(stage);
         }
+        if from == JobState::Leased || !to.open() {
+            self.clear_suspect(job);
+        }
         self.tally_jobs(stage, |tally| {
             tally.counts[from as usize] -= 1;
             tally.counts[to as usize] += 1;
@@ -104,11 +107,22 @@ impl Pipelines {
         self.lose_lease(job, settings);
         self.end_lease(job);
         let state = self.try_again(job, false, None, now, settings);
+        if let Some(&row) = self.tables.jobs.get(job).filter(|_| state.open() && why != "timeout")
+            && settings.rules().isolates_lost_messages()
+        {
+            let left = self.attempts_left(&row, settings);
+            self.tables.suspects.suspect(job, row.attempts.into(), left);
+        }
         let agent = self.tables.holders.get(job).map_or("", |name| name);
         out.event(&JobExpired { job, agent, state, why });
         if state == JobState::Dead {
             self.handle_dead(job, now, settings, out);
         }
+    }
+
+    fn attempts_left(&self, row: &JobRow, settings: &Settings) -> u64 {
+        let own = self.tables.stages.get(row.stage).and_then(|stage| stage.attempts_max);
+        own.map_or(settings.attempts_max, u64::from).saturating_sub(row.attempts.into())
     }
 
     /// After an unfinished attempt, the job waits, becomes ready or dies.
@@ -122,9 +136,7 @@ impl Pipelines {
     ) -> JobState {
         let Some(row) = self.tables.jobs.get(job).copied() else { return JobState::Dead };
         let stage = self.tables.stages.get(row.stage);
-        let attempts_max =
-            stage.and_then(|stage| stage.attempts_max).map_or(settings.attempts_max, u64::from);
-        if fatal || row.attempts as u64 >= attempts_max {
+        if fatal || self.attempts_left(&row, settings) == 0 {
             self.shift(job, JobState::Dead, now);
             return JobState::Dead;
         }
@@ -308,6 +320,7 @@ impl Pipelines {
             self.tables.holders.del(job);
             self.tables.lost.del_under(job);
             self.tables.jobs.del(job);
+            self.tables.suspects.del(job);
         }
         let_go(&mut self.tables.bodies, &mut self.tables.bytes, item);
         if let Some(row) = self.tables.items.get(item) {

@@ -125,9 +125,7 @@ impl Pipelines {
     ) -> Vec<Granted> {
         let (mut jobs, mut room) = (Vec::new(), Room::of(taker.settings.answer_max_bytes));
         while jobs.len() < max as usize {
-            let Some(job) = self.first_at(source, taker.capabilities).map(|job| self.in_turn(job)) else {
-                break;
-            };
+            let Some(job) = self.first_at(source, &taker).map(|job| self.in_turn(job)) else { break };
             if max > 1 && !room.takes(self.weight(job)) {
                 break;
             }
@@ -136,12 +134,12 @@ impl Pipelines {
         jobs
     }
 
-    /// The first job there that a worker with these capabilities can take.
-    fn first_at(&self, source: Serial, capabilities: &[u32]) -> Option<Serial> {
+    /// The first job there that a worker can take.
+    fn first_at(&self, source: Serial, taker: &Taker<'_>) -> Option<Serial> {
         let best = |stage: Serial| {
             let row = self.tables.stages.get(stage)?;
-            let can = capabilities.contains(&row.capability) && self.has_room(stage, row);
-            can.then(|| self.first_ready(stage)).flatten()
+            let can = taker.capabilities.contains(&row.capability) && self.has_room(stage, row);
+            can.then(|| self.first_for(stage, taker.agent)).flatten()
         };
         if self.tables.stages.has(source) {
             return best(source).map(|(_, job)| job);
@@ -248,12 +246,16 @@ impl Pipelines {
         self.tables.waiters.del(Serial(ticket.0));
     }
 
-    /// The first request that waits for this stage or for any stage.
+    /// The first request that waits for this stage or for any stage, and may get one of its ready jobs.
     pub(super) fn first_in_line(&self, row: &StageRow, stage: Serial) -> Option<Index> {
         let first = |source: Serial| {
             let (least, most) =
                 ((source, row.capability, Index(0)), (source, row.capability, Index(u64::MAX)));
-            self.tables.lines.first(least, most).map(|(_, _, ticket)| ticket)
+            let is_able = |ticket: &Index| {
+                let waiter = self.tables.waiters.get(Serial(ticket.0));
+                waiter.is_some_and(|waiter| self.first_for(stage, waiter.agent).is_some())
+            };
+            self.tables.lines.range(least..=most).map(|(_, _, ticket)| ticket).find(is_able)
         };
         [first(stage), first(row.pipeline)].into_iter().flatten().min()
     }

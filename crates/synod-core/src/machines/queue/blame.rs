@@ -4,6 +4,7 @@ use super::rows::of_rank;
 use super::*;
 use crate::machines::{LOOKS_MAX, Mishap, first_fresh};
 use crate::refusal;
+use std::collections::BTreeSet;
 
 /// The longest pause between two attempts during an outage.
 const OUTAGE_PAUSE_MS: u64 = 30_000;
@@ -128,6 +129,56 @@ impl Queues {
         });
         let fresh = first_fresh(self.tables.ready.range(first..=last), is_fresh);
         of_rank(fresh.into_iter().chain(in_lane).min().unwrap_or(first).number())
+    }
+
+    /// A ready task itself, or the next one if it is a [suspect](crate::machines::Suspects) that this process must not get.
+    pub(super) fn admitted(
+        &self,
+        task: Serial,
+        capabilities: &[u32],
+        (agent, process): (Serial, Option<u64>),
+    ) -> Option<Serial> {
+        let Tables { suspects, held, leases, ready, .. } = &self.tables;
+        if !suspects.has(task) {
+            return Some(task);
+        }
+        let is_own = |task: &Serial| leases.get(*task).is_some_and(|lease| lease.process == process);
+        let held = held.under(agent).map(|(_, task)| task);
+        let held: Vec<Serial> = held.filter(|task| suspects.has(*task)).filter(is_own).collect();
+        let admits = |task| suspects.admits(task, held.iter().copied());
+        if admits(task) {
+            return Some(task);
+        }
+        let queue = self.tables.tasks.get(task)?.queue;
+        let next = |need| {
+            let line = ready.range(Place::first(queue, need)..=Place::last(queue, need));
+            first_fresh(line.map(|place| place.number()), |rank| admits(of_rank(*rank)))
+        };
+        std::iter::once(NO_CAPABILITY).chain(capabilities.iter().copied()).filter_map(next).min().map(of_rank)
+    }
+
+    /// The waiting claim that is served next, if one may get a task of the line that begins with `ready`.
+    pub(super) fn next_claim(&self, ready: Place) -> Option<Place> {
+        let (queue, capability, task) = (ready.queue(), ready.capability(), of_rank(ready.number()));
+        let is_able = |place: &Place| {
+            let waiter = self.tables.waiters.get(Serial(place.number()));
+            waiter.is_some_and(|it| self.admitted(task, &it.capabilities, (it.agent, it.process)).is_some())
+        };
+        let mut line =
+            self.tables.lines.range(Place::first(queue, capability)..=Place::last(queue, capability));
+        let first = line.find(is_able)?;
+        Some(self.claim_of_beginner(ready).filter(is_able).unwrap_or(first))
+    }
+
+    /// A task is no suspect any more, so its worker may get one that had to wait.
+    pub(super) fn clear_suspect(&mut self, task: Serial) {
+        if self.tables.suspects.del(task) {
+            let others = self.tables.suspects.iter().filter_map(|(other, _)| self.tables.tasks.get(other));
+            let ready = others.filter(|row| row.state == State::Ready).map(|row| (row.queue, row.capability));
+            for (queue, capability) in ready.collect::<BTreeSet<_>>() {
+                self.touch(queue, capability);
+            }
+        }
     }
 
     /// Uncounts an attempt that has met an outage, and returns the pause: half of the outage so far.

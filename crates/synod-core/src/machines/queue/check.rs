@@ -95,6 +95,7 @@ impl Queues {
             let (queue, capability) = (place.queue(), place.capability());
             let paused = tables.queues.get(Serial(queue as u64)).is_some_and(QueueRow::is_stopped);
             let ready = tables.ready.first(Place::first(queue, capability), Place::last(queue, capability));
+            let ready = ready.and_then(|ready| self.next_claim(ready));
             assert!(
                 paused || ready.is_none() || !tables.orphans.is_empty(),
                 "queue {queue} has a ready task and a waiting claim that could take it"

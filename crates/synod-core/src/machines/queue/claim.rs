@@ -135,6 +135,7 @@ impl Queues {
             let turn = self.whose_turn(place);
             let own = if turn.is_none() { self.own_resumed(place, capabilities, &taker) } else { None };
             let task = own.unwrap_or_else(|| self.in_turn(turn.unwrap_or(place)));
+            let Some(task) = self.admitted(task, capabilities, (taker.agent, taker.process)) else { break };
             if max > 1 && !room.takes(self.weight(task)) || self.doomed_by(task).is_some() {
                 break;
             }
@@ -294,15 +295,10 @@ impl Queues {
             let Some((queue, capability)) = next else { return };
             let ready =
                 self.tables.ready.first(Place::first(queue, capability), Place::last(queue, capability));
-            let first =
-                self.tables.lines.first(Place::first(queue, capability), Place::last(queue, capability));
             let paused = self.tables.queues.get(Serial(queue as u64)).is_none_or(QueueRow::is_stopped);
-            match (ready, first) {
-                (Some(ready), Some(first)) if !paused => {
-                    let place = self.claim_of_beginner(ready).unwrap_or(first);
-                    self.serve(Index(place.number()), moment, settings, out)
-                }
-                _ => drop(self.tables.touched.del((queue, capability))),
+            match ready.filter(|_| !paused).and_then(|ready| self.next_claim(ready)) {
+                Some(place) => self.serve(Index(place.number()), moment, settings, out),
+                None => drop(self.tables.touched.del((queue, capability))),
             }
         }
     }

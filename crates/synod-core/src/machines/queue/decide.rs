@@ -175,8 +175,13 @@ impl Queues {
         if matter == Matter::Family {
             self.wake_family(&subject, cx.now(), cx.settings.rules(), out);
         }
-        // A no holds until its limit is lifted; a pause has to be ended first, and the other two concern only what has happened.
-        if yes || matches!(matter, Matter::Pushes | Matter::Firing | Matter::Restore) {
+        // A no holds until its limit is lifted; a pause has to be ended first, and the others concern only what has happened, or keep their own answer.
+        if yes
+            || matches!(
+                matter,
+                Matter::Pushes | Matter::Firing | Matter::Restore | Matter::Backlog | Matter::Ballot
+            )
+        {
             self.tables.decisions.del(&(matter as u32, subject.clone()));
         }
         self.end(task, State::Done, cx.now(), cx.settings, out);

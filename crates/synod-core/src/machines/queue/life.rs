@@ -119,6 +119,9 @@ impl Queues {
         if !self.tables.beginners.is_empty() {
             self.follow_begun(task, to);
         }
+        if !self.tables.suspects.is_empty() && (from == State::Leased || to.ended()) {
+            self.clear_suspect(task);
+        }
         self.recount(task, queue);
         let goes_on = || matches!(to, State::Done | State::Parked) || self.tables.awaits.has(task);
         if to == State::Cancelled || from == State::Leased && !goes_on() {
@@ -225,12 +228,16 @@ impl Queues {
     }
 
     pub(super) fn is_last_attempt(&self, task: Serial, settings: &Settings) -> bool {
-        let Some(row) = self.tables.tasks.get(task) else { return true };
+        self.attempts_left(task, settings) == 0
+    }
+
+    pub(super) fn attempts_left(&self, task: Serial, settings: &Settings) -> u16 {
+        let Some(row) = self.tables.tasks.get(task) else { return 0 };
         let is_capped = u64::from(row.attempts_max) != settings.attempts_max
             || row.attempts == u16::MAX
             || self.tables.extras.get(task).is_some_and(|extra| extra.is_capped);
         let forgiven = self.tables.courses.get(task).filter(|_| !is_capped).map_or(0, |it| it.forgiven);
-        row.attempts.saturating_sub(forgiven) >= row.attempts_max
+        row.attempts_max.saturating_sub(row.attempts.saturating_sub(forgiven))
     }
 
     /// After an unfinished attempt, the task waits, becomes ready or dies.

@@ -187,6 +187,11 @@ impl Queues {
                     "task {task} was a question about a schedule; fire that with `synod schedule fire`"
                 )));
             }
+            Some(Matter::Ballot) => {
+                return Err(refusal::conflict(format!(
+                    "task {task} was a question about the commands of a ballot; send them yourself, or open a new ballot"
+                )));
+            }
             Some(Matter::Restore) => {
                 return Err(refusal::conflict(format!(
                     "task {task} was a question after a restore; see `synod inbox`, or retry the tasks that it has cancelled"

@@ -95,14 +95,18 @@ impl Queues {
             self.tables.deadlines.del(task);
         }
         // Only a task that keeps killing its workers backs off.
-        let in_a_row = || {
-            self.tables
-                .tasks
-                .get(task)
-                .map_or(0, |row| row.attempts.saturating_sub(self.course(task).forgiven))
-        };
-        let pause = (why == "gone" && in_a_row() <= GONE_MAX).then_some(0);
+        let in_a_row = self
+            .tables
+            .tasks
+            .get(task)
+            .map_or(0, |row| row.attempts.saturating_sub(self.course(task).forgiven));
+        let pause = (why == "gone" && in_a_row <= GONE_MAX).then_some(0);
         let state = self.try_again(task, false, pause, now, settings, out);
+        if !state.ended() && !matches!(why, "timeout" | "stuck") && settings.rules().isolates_lost_messages()
+        {
+            let left = self.attempts_left(task, settings);
+            self.tables.suspects.suspect(task, in_a_row.into(), left.into());
+        }
         out.event(&TaskExpired { task, agent: self.worker_name(lease.agent), state, why });
     }
 

@@ -12,11 +12,21 @@ const TRIMMED_MAX: u64 = 10_000;
 const AGE_PARTS: u64 = 100;
 const ROUNDED_MAX: u64 = 60_000;
 
+/// How long a topic waits before it looks again whether its groups have caught up, at most.
+const RECHECK_MS: u64 = 60 * 60_000;
+
 impl Topics {
     /// Deletes messages that exceed the limits of bytes or count.
-    pub(super) fn keep_bounds(&mut self, topic: Serial, moment: Timestamp, out: &mut Out) {
+    pub(super) fn keep_bounds(
+        &mut self,
+        topic: Serial,
+        moment: Timestamp,
+        settings: &Settings,
+        out: &mut Out,
+    ) {
         let Some(row) = self.tables.topics.get(topic) else { return };
         let (max_bytes, max_count) = (row.max_bytes, row.max_count);
+        let is_nearly_full = self.is_nearly_full(topic);
         let range = self.tables.messages.range(topic);
         if max_count > 0 && range.end - range.start > max_count {
             self.trim(topic, range.end - max_count, Trim::Count, moment, out);
@@ -34,22 +44,40 @@ impl Topics {
             let count = items.take_while(enough).count() as u64;
             self.trim(topic, first + count, Trim::Bytes, moment, out);
         }
-        if self.is_over(topic) {
+        if settings.rules().keeps_unread() {
+            self.watch_backlog(topic, is_nearly_full, moment.time, out);
+        }
+        if self.must_trim(topic, moment.time) {
             // The rest is deleted with the next entries.
             self.tables.timers.set(topic, moment.time);
         }
     }
 
-    /// Whether a topic exceeds its limits of bytes or count.
-    fn is_over(&self, topic: Serial) -> bool {
-        let Some(row) = self.tables.topics.get(topic) else { return false };
+    /// The limits of bytes and count that a topic exceeds.
+    pub(super) fn exceeded(&self, topic: Serial) -> impl Iterator<Item = Trim> + use<> {
+        let (max_bytes, max_count) =
+            self.tables.topics.get(topic).map_or((0, 0), |row| (row.max_bytes, row.max_count));
         let range = self.tables.messages.range(topic);
-        (row.max_count > 0 && range.end - range.start > row.max_count)
-            || (row.max_bytes > 0 && self.tables.messages.bytes(topic) > row.max_bytes)
+        let count = (max_count > 0 && range.end - range.start > max_count).then_some(Trim::Count);
+        let bytes = (max_bytes > 0 && self.tables.messages.bytes(topic) > max_bytes).then_some(Trim::Bytes);
+        count.into_iter().chain(bytes)
+    }
+
+    /// Whether a limit of bytes or count has more to delete.
+    fn must_trim(&self, topic: Serial, now: Millis) -> bool {
+        self.exceeded(topic).any(|limit| !self.is_held_up(topic, limit, now))
+    }
+
+    /// The first offset of a topic that can be read. Under an age that waits for groups, that is all that is stored.
+    pub(super) fn first(&self, topic: Serial, now: Millis) -> u64 {
+        match self.spares(topic, Trim::Age) {
+            true => self.tables.messages.range(topic).start,
+            false => self.first_young(topic, now),
+        }
     }
 
     /// The first offset of a topic that is not too old.
-    pub(super) fn first(&self, topic: Serial, now: Millis) -> u64 {
+    fn first_young(&self, topic: Serial, now: Millis) -> u64 {
         let age = self.tables.topics.get(topic).map_or(0, |row| row.max_age_ms);
         let range = self.tables.messages.range(topic);
         match self.tables.messages.get(topic, range.start) {
@@ -68,14 +96,14 @@ impl Topics {
 
     /// Deletes messages that are too old.
     pub(super) fn keep_age(&mut self, topic: Serial, moment: Timestamp, out: &mut Out) {
-        let first = self.first(topic, moment.time);
+        let first = self.first_young(topic, moment.time);
         self.trim(topic, first, Trim::Age, moment, out);
     }
 
     /// Deletes the messages before an offset, up to the limit of one check. Groups that had not finished them have missed them.
     fn trim(&mut self, topic: Serial, before: u64, why: Trim, moment: Timestamp, out: &mut Out) {
         let first = self.tables.messages.range(topic).start;
-        let before = before.min(first + TRIMMED_MAX);
+        let before = before.min(first + TRIMMED_MAX).min(self.spared_from(topic, why, moment.time));
         if before <= first {
             return;
         }
@@ -121,26 +149,36 @@ impl Topics {
         }
     }
 
-    /// Sets the timer of a topic that will have messages to delete, unless it is set.
-    pub(super) fn arm_timer(&mut self, topic: Serial) {
-        if self.tables.timers.get(topic).is_none() {
-            self.reset_timer(topic, Millis(0));
+    /// Sets the timer of a topic that will have messages to delete, unless it is set early enough.
+    pub(super) fn arm_timer(&mut self, topic: Serial, now: Millis) {
+        let set = self.tables.timers.get(topic);
+        // The timer of a question may be later than the age of a new message.
+        if set.is_none() || self.is_asked(topic) {
+            self.tables.timers.set_or_del(topic, set.into_iter().chain(self.next_check(topic, now)).min());
         }
     }
 
     /// Sets a topic's timer to its next check.
     pub(super) fn reset_timer(&mut self, topic: Serial, now: Millis) {
+        self.tables.timers.set_or_del(topic, self.next_check(topic, now));
+    }
+
+    fn next_check(&self, topic: Serial, now: Millis) -> Option<Millis> {
+        if self.must_trim(topic, now) {
+            return Some(now);
+        }
         let age = self.tables.topics.get(topic).map_or(0, |row| row.max_age_ms);
         let start = self.tables.messages.range(topic).start;
         let oldest = self.tables.messages.get(topic, start);
         let due = oldest.filter(|_| age > 0).map(|oldest| {
             let step = (age / AGE_PARTS).clamp(1, ROUNDED_MAX);
-            Millis(self.old_at(oldest.time, age).0.div_ceil(step) * step)
+            match Millis(self.old_at(oldest.time, age).0.div_ceil(step) * step) {
+                due if due <= now && self.is_held_up(topic, Trim::Age, now) => {
+                    now.plus(age.clamp(1_000, RECHECK_MS))
+                }
+                due => due,
+            }
         });
-        match due {
-            _ if self.is_over(topic) => self.tables.timers.set(topic, now),
-            Some(due) => self.tables.timers.set(topic, due),
-            None => drop(self.tables.timers.del(topic)),
-        }
+        due.into_iter().chain(self.is_asked(topic).then(|| now.plus(RECHECK_MS))).min()
     }
 }

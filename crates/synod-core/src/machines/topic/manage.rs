@@ -28,8 +28,18 @@ impl Topics {
             row.max_bytes = configure.max_bytes.unwrap_or(row.max_bytes);
             row.max_count = configure.max_count.unwrap_or(row.max_count);
         }
+        if let Some(defaults) = self.tables.defaults.edit(topic) {
+            defaults.age &= configure.max_age_ms.is_none();
+            defaults.bytes &= configure.max_bytes.is_none();
+            defaults.count &= configure.max_count.is_none();
+        }
+        let is_resized = configure.max_bytes.or(configure.max_count).is_some();
+        // An open question that still applies stays.
+        if is_resized && !(self.is_asked(topic) && self.is_nearly_full(topic)) {
+            self.forget_backlog(topic, out);
+        }
         out.event(&TopicConfigured { topic: configure.topic });
-        self.keep_bounds(topic, cx.moment, out);
+        self.keep_bounds(topic, cx.moment, cx.settings, out);
         self.keep_age(topic, cx.moment, out);
         self.reset_timer(topic, cx.now());
         // Messages that were too old may be within the new limit.
@@ -78,6 +88,8 @@ impl Topics {
             self.tables.changes.del((changed_at, topic));
             self.tables.changed_at.del(topic);
         }
+        self.forget_backlog(topic, out);
+        self.tables.defaults.del(topic);
         self.tables.timers.del(topic);
         self.tables.topics.del(topic);
         self.tables.names.del(delete.topic);

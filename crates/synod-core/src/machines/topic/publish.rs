@@ -37,6 +37,7 @@ impl Topics {
     fn append(&mut self, cx: &Context<'_>, name: &str, messages: &[Message<'_>], out: &mut Out) -> Verdict {
         let topic = self.topic_called(cx, name, out)?;
         self.check_room(cx.settings, topic, messages)?;
+        self.check_backlog(topic, cx, out)?;
         let first = self.tables.messages.range(topic).end;
         for message in messages {
             let item = Item {
@@ -53,8 +54,8 @@ impl Topics {
         self.tables.count.set(self.tables.count.get() + messages.len() as u64);
         out.event(&TopicPublished { topic: name, first, last });
         self.published_to(topic, cx.moment);
-        self.keep_bounds(topic, cx.moment, out);
-        self.arm_timer(topic);
+        self.keep_bounds(topic, cx.moment, cx.settings, out);
+        self.arm_timer(topic, cx.now());
         out.reply(&Published { topic: name.into(), first, last })
     }
 
@@ -95,6 +96,10 @@ impl Topics {
             max_count: max_count.unwrap_or(cx.settings.topic_max_count),
         };
         self.tables.topics.put(topic, row);
+        if cx.settings.rules().keeps_unread() {
+            let (age, bytes, count) = (max_age_ms.is_none(), max_bytes.is_none(), max_count.is_none());
+            self.tables.defaults.put(topic, Defaults { age, bytes, count });
+        }
         self.tables.messages.begin(topic, 0);
         out.event(&TopicCreated { topic: name });
         Ok(topic)

@@ -62,5 +62,7 @@
   ballot.decided {"ballot":3,"name":"b","choice":"yes","weight":1,"needed":1}
   ballot.followed {"ballot":4,"name":"b","choice":"yes","refused":""}
   ballot.followed {"ballot":3,"name":"b","choice":"yes","refused":"exhausted: deferred transactions triggered each other 9 times in a row; break the cycle"}
+  queue.pushed {"queue":"fleet","task":12,"state":"parked"}
+  queue.parked {"task":12,"question":"ballot 3 is decided, but its commands were refused as exhausted; `synod ballot why 3` has the cause; shall they be tried again?"}
 {"ballots":[{"ballot":2,"name":"b","question":"?","state":"open","votes":0,"seats":1,"deadline":3601000}]}
 {"state":"decided","choice":"yes","refused":"exhausted: deferred transactions triggered each other 9 times in a row; break the cycle","waiting":false}

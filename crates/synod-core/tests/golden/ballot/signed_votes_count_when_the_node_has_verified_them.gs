@@ -48,3 +48,5 @@ conflict: the vote was signed for round 1 or for other terms than ballot 3 has i
   ballot.decided {"ballot":7,"name":"m","choice":"yes","weight":1,"needed":1}
 {"counted":true,"again":false,"state":"decided","choice":"yes"}
   ballot.followed {"ballot":7,"name":"m","choice":"yes","refused":"unsupported: command 1 (ballot.cast): a signed vote cannot run later as part of stored commands, because the node verifies its signature when it arrives; cast it directly"}
+  queue.pushed {"queue":"fleet","task":8,"state":"parked"}
+  queue.parked {"task":8,"question":"ballot 7 is decided, but its commands were refused as unsupported; `synod ballot why 7` has the cause; shall they be tried again?"}

@@ -146,7 +146,8 @@
 > ask mail.boxes
 ---
   mail.died {"message":3,"reason":"it expired unread"}
-  agent.met {"agent":"wren","id":70}
+  mail.sent {"to":"heron","message":70,"from":"synod"}
+  agent.met {"agent":"wren","id":71}
   mail.died {"message":4,"reason":"it expired unread"}
   mail.died {"message":5,"reason":"it expired unread"}
   mail.died {"message":6,"reason":"it expired unread"}
@@ -212,6 +213,70 @@
   mail.died {"message":66,"reason":"it expired unread"}
   mail.died {"message":67,"reason":"it expired unread"}
 parked as #70
-  mail.delivered {"message":68,"fence":135,"to":"wren","attempt":1}
-answer to #70: {"messages":[{"message":68,"fence":135,"from":"heron","body":"still good","sent":1000,"attempt":1,"until":32000}]}
-{"boxes":[{"agent":"heron","unread":0,"leased":0,"read":0,"dead":0,"cancelled":0,"sent":0,"readers":0},{"agent":"wren","unread":0,"leased":1,"read":0,"dead":65,"cancelled":0,"sent":66,"readers":0,"last_read":2000}]}
+  mail.sent {"to":"heron","message":136,"from":"synod"}
+  mail.sent {"to":"heron","message":137,"from":"synod"}
+  mail.sent {"to":"heron","message":138,"from":"synod"}
+  mail.sent {"to":"heron","message":139,"from":"synod"}
+  mail.sent {"to":"heron","message":140,"from":"synod"}
+  mail.sent {"to":"heron","message":141,"from":"synod"}
+  mail.sent {"to":"heron","message":142,"from":"synod"}
+  mail.sent {"to":"heron","message":143,"from":"synod"}
+  mail.sent {"to":"heron","message":144,"from":"synod"}
+  mail.sent {"to":"heron","message":145,"from":"synod"}
+  mail.sent {"to":"heron","message":146,"from":"synod"}
+  mail.sent {"to":"heron","message":147,"from":"synod"}
+  mail.sent {"to":"heron","message":148,"from":"synod"}
+  mail.sent {"to":"heron","message":149,"from":"synod"}
+  mail.sent {"to":"heron","message":150,"from":"synod"}
+  mail.sent {"to":"heron","message":151,"from":"synod"}
+  mail.sent {"to":"heron","message":152,"from":"synod"}
+  mail.sent {"to":"heron","message":153,"from":"synod"}
+  mail.sent {"to":"heron","message":154,"from":"synod"}
+  mail.sent {"to":"heron","message":155,"from":"synod"}
+  mail.sent {"to":"heron","message":156,"from":"synod"}
+  mail.sent {"to":"heron","message":157,"from":"synod"}
+  mail.sent {"to":"heron","message":158,"from":"synod"}
+  mail.sent {"to":"heron","message":159,"from":"synod"}
+  mail.sent {"to":"heron","message":160,"from":"synod"}
+  mail.sent {"to":"heron","message":161,"from":"synod"}
+  mail.sent {"to":"heron","message":162,"from":"synod"}
+  mail.sent {"to":"heron","message":163,"from":"synod"}
+  mail.sent {"to":"heron","message":164,"from":"synod"}
+  mail.sent {"to":"heron","message":165,"from":"synod"}
+  mail.sent {"to":"heron","message":166,"from":"synod"}
+  mail.sent {"to":"heron","message":167,"from":"synod"}
+  mail.sent {"to":"heron","message":168,"from":"synod"}
+  mail.sent {"to":"heron","message":169,"from":"synod"}
+  mail.sent {"to":"heron","message":170,"from":"synod"}
+  mail.sent {"to":"heron","message":171,"from":"synod"}
+  mail.sent {"to":"heron","message":172,"from":"synod"}
+  mail.sent {"to":"heron","message":173,"from":"synod"}
+  mail.sent {"to":"heron","message":174,"from":"synod"}
+  mail.sent {"to":"heron","message":175,"from":"synod"}
+  mail.sent {"to":"heron","message":176,"from":"synod"}
+  mail.sent {"to":"heron","message":177,"from":"synod"}
+  mail.sent {"to":"heron","message":178,"from":"synod"}
+  mail.sent {"to":"heron","message":179,"from":"synod"}
+  mail.sent {"to":"heron","message":180,"from":"synod"}
+  mail.sent {"to":"heron","message":181,"from":"synod"}
+  mail.sent {"to":"heron","message":182,"from":"synod"}
+  mail.sent {"to":"heron","message":183,"from":"synod"}
+  mail.sent {"to":"heron","message":184,"from":"synod"}
+  mail.sent {"to":"heron","message":185,"from":"synod"}
+  mail.sent {"to":"heron","message":186,"from":"synod"}
+  mail.sent {"to":"heron","message":187,"from":"synod"}
+  mail.sent {"to":"heron","message":188,"from":"synod"}
+  mail.sent {"to":"heron","message":189,"from":"synod"}
+  mail.sent {"to":"heron","message":190,"from":"synod"}
+  mail.sent {"to":"heron","message":191,"from":"synod"}
+  mail.sent {"to":"heron","message":192,"from":"synod"}
+  mail.sent {"to":"heron","message":193,"from":"synod"}
+  mail.sent {"to":"heron","message":194,"from":"synod"}
+  mail.sent {"to":"heron","message":195,"from":"synod"}
+  mail.sent {"to":"heron","message":196,"from":"synod"}
+  mail.sent {"to":"heron","message":197,"from":"synod"}
+  mail.sent {"to":"heron","message":198,"from":"synod"}
+  mail.sent {"to":"heron","message":199,"from":"synod"}
+  mail.delivered {"message":68,"fence":200,"to":"wren","attempt":1}
+answer to #70: {"messages":[{"message":68,"fence":200,"from":"heron","body":"still good","sent":1000,"attempt":1,"until":32000}]}
+{"boxes":[{"agent":"heron","unread":65,"leased":0,"read":0,"dead":0,"cancelled":0,"sent":65,"readers":0},{"agent":"wren","unread":0,"leased":1,"read":0,"dead":65,"cancelled":0,"sent":66,"readers":0,"last_read":2000}]}

@@ -23,6 +23,7 @@
   mail.breaker_opened {"to":"wren","failures":1,"until":31000}
 {"state":"waiting","at":0,"breaker":"open"}
   mail.died {"message":4,"reason":"it expired unread"}
+  mail.sent {"to":"heron","message":8,"from":"synod"}
   mail.breaker_half_opened {"to":"wren"}
-  mail.attempt_started {"to":"wren","message":5,"fence":8,"attempt":1}
-{"messages":[{"message":5,"fence":8,"attempt":1,"to":"wren","endpoint":"https://wren.example/hook","secrets":["sealed_one"],"timeout_ms":30000,"from":"heron","body":2,"sent":1000}]}
+  mail.attempt_started {"to":"wren","message":5,"fence":9,"attempt":1}
+{"messages":[{"message":5,"fence":9,"attempt":1,"to":"wren","endpoint":"https://wren.example/hook","secrets":["sealed_one"],"timeout_ms":30000,"from":"heron","body":2,"sent":1000}]}

@@ -17,12 +17,16 @@
   mail.sent {"to":"wren","message":4,"from":"heron"}
 {"message":4,"waiting":2}
   mail.died {"message":3,"reason":"it expired unread"}
+  mail.sent {"to":"heron","message":6,"from":"synod"}
   mail.died {"message":4,"reason":"it expired unread"}
-  mail.sent {"to":"robin","message":7,"from":"heron"}
-{"message":7,"waiting":1}
-  mail.sent {"to":"robin","message":8,"from":"heron"}
-{"message":8,"waiting":2}
-  mail.died {"message":7,"reason":"it expired unread"}
-  agent.met {"agent":"robin","id":10}
-  mail.died {"message":8,"reason":"it expired unread"}
+  mail.sent {"to":"heron","message":8,"from":"synod"}
+  mail.sent {"to":"robin","message":9,"from":"heron"}
+{"message":9,"waiting":1}
+  mail.sent {"to":"robin","message":10,"from":"heron"}
+{"message":10,"waiting":2}
+  mail.died {"message":9,"reason":"it expired unread"}
+  mail.sent {"to":"heron","message":12,"from":"synod"}
+  agent.met {"agent":"robin","id":13}
+  mail.died {"message":10,"reason":"it expired unread"}
 {"messages":[]}
+  mail.sent {"to":"heron","message":15,"from":"synod"}

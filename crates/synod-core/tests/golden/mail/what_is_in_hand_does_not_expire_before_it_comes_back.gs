@@ -15,3 +15,4 @@
   mail.nacked {"message":2,"state":"dead","reason":"put back without a reason"}
   mail.died {"message":2,"reason":"it expired unread"}
 {"state":"dead","at":0}
+  mail.sent {"to":"heron","message":6,"from":"synod"}

@@ -108,7 +108,8 @@ impl Question {
     /// From a task; `None` if it has no question.
     pub fn of_task(Parked { task, asker, content, attached }: &Parked) -> Option<Question> {
         let content = content.as_ref().map_or(String::new(), |content| format!("\n{content}"));
-        let node = (task.matter.as_deref() == Some("firing")).then(|| "synod".to_owned());
+        let node = matches!(task.matter.as_deref(), Some("firing" | "backlog" | "ballot"))
+            .then(|| "synod".to_owned());
         Some(Question {
             mail: false,
             id: task.task,
