@@ -159,9 +159,13 @@ impl Model {
     fn take(&mut self, agent: usize, max: usize, span: u64) -> Vec<Grant> {
         let mut taken = Vec::new();
         while !self.paused && taken.len() < max {
-            let ready = self.tasks.iter().filter(|task| task.state == "ready" && self.admits(agent, task));
-            let best =
-                ready.min_by_key(|task| (255 - task.priority, self.was_retry && task.attempts > 0, task.id));
+            let ready = || self.tasks.iter().filter(|task| task.state == "ready");
+            let admits = |task: &&Task| self.admits(agent, task);
+            let in_turn = ready()
+                .min_by_key(|task| (255 - task.priority, self.was_retry && task.attempts > 0, task.id));
+            let best = in_turn
+                .filter(admits)
+                .or_else(|| ready().filter(admits).min_by_key(|task| (255 - task.priority, task.id)));
             let Some(id) = best.map(|task| task.id) else { break };
             let best = self.tasks.iter_mut().find(|task| task.id == id).unwrap();
             self.was_retry = best.attempts > 0;

@@ -135,6 +135,7 @@ impl Model {
             "delivered" => (mail.state, mail.lease) = ("read", None),
             "unsent" => {
                 (mail.state, mail.lease, mail.at) = ("waiting", None, now + came.retry_after);
+                mail.is_suspect = false;
                 mail.attempts -= 1;
             }
             "gone" => self.comes_back(id, 0),
