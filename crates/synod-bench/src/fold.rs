@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use synod_core::catalogue::{self, Spec};
+use synod_core::codec::Late;
 use synod_core::effects::What;
 use synod_core::entry::{Envelope, Header, Payload, Request, compose};
 use synod_core::fold::{FOLD_VERSION, Fold};
@@ -67,7 +68,8 @@ impl Space {
         commands::Command::Genesis(genesis).put(&mut first.bytes);
         first.payloads.push(1);
         first.payload_count = 1;
-        commands::Command::Epoch(commands::OpenEpoch { version: "bench" }).put(&mut second.bytes);
+        commands::Command::Epoch(commands::OpenEpoch { version: "bench", fitting: Late(None) })
+            .put(&mut second.bytes);
         let mut space = Space { fold: Fold::new(), seq: 0, keys: 0, entries };
         space.apply(&[first, second]);
         space

@@ -5,6 +5,7 @@
 
 use serde_json::{Value, json};
 use synod_core::catalogue;
+use synod_core::codec::Late;
 use synod_core::effects::What;
 use synod_core::entry::{Envelope, Header, Payload, Request, compose};
 use synod_core::fold::{FOLD_VERSION, Fold};
@@ -50,7 +51,7 @@ impl Space {
         Command::Genesis(genesis).put(&mut first.bytes);
         first.payloads.push(1);
         first.payload_count = 1;
-        Command::Epoch(OpenEpoch { version: "a" }).put(&mut second.bytes);
+        Command::Epoch(OpenEpoch { version: "a", fitting: Late(None) }).put(&mut second.bytes);
         self.apply(&[first, second]);
     }
 

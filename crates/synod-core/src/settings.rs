@@ -111,6 +111,19 @@ const MIB: u64 = 1 << 20;
 /// The default for the longest pause between attempts.
 pub(crate) const BACKOFF_MAX_MS: u64 = 10 * MINUTE;
 
+/// The default of `task_keep_max`.
+const TASKS_KEPT: u64 = 100_000;
+
+/// How many ended tasks of a queue fit into this memory, if they are the large runs of agents.
+pub fn tasks_fitting(memory_bytes: u64) -> u64 {
+    (memory_bytes / (13 << 10)).min(100_000_000)
+}
+
+/// How many ended tasks a queue keeps. The default of `task_keep_max` rises to what fits into memory.
+pub fn tasks_kept(task_keep_max: u64, fitting: u64) -> u64 {
+    if task_keep_max == TASKS_KEPT { fitting.max(TASKS_KEPT) } else { task_keep_max }
+}
+
 settings! {
     /// How long a session lives without a request, unless `agent.join` sets `ttl_ms`.
     session_ms = 30_000, 100, DAY;
@@ -133,7 +146,7 @@ settings! {
     /// How long finished, dead and cancelled tasks are kept.
     task_keep_ms = 30 * DAY, 0, 3650 * DAY, before DAY;
     /// How many finished, dead and cancelled tasks are kept; the oldest are deleted first.
-    task_keep_max = 100_000, 0, 100_000_000;
+    task_keep_max = TASKS_KEPT, 0, 100_000_000;
     /// Unfinished tasks in the space.
     tasks_max = 10_000_000, 1, 1 << 40;
     /// Queues.

@@ -1,8 +1,10 @@
 //! What is kept of ended things: changed settings, sealed runs, and labels.
 
-use crate::common::{OWNER, World};
+use crate::common::{OWNER, Who, World, node, request};
 use proptest::prelude::*;
 use serde_json::{Value, json};
+use synod_core::codec::Late;
+use synod_core::machines::space::{Command, OpenEpoch};
 use synod_core::settings;
 
 const HOUR: u64 = 3_600_000;
@@ -186,4 +188,23 @@ fn a_space_with_the_retention_of_earlier_releases_shows_their_default() {
         let keep = all["settings"].as_array().unwrap().iter().find(|it| it["name"] == "task_keep_ms");
         assert_eq!(keep.unwrap()["default"], days * 24 * HOUR);
     }
+}
+
+#[test]
+fn the_default_count_of_ended_tasks_rises_with_the_memory_and_a_given_one_does_not() {
+    let mut world = World::new();
+    (world.epoch, world.seq) = (2, 0);
+    world.entry(&[node(&Command::Epoch(OpenEpoch { version: "test", fitting: Late(Some(200_000)) }))]);
+    let push = request(
+        Who::agent("heron"),
+        "queue.push_all",
+        json!({"queue": "q", "tasks": vec![json!({}); 1_000]}),
+    );
+    let purge = request(Who::agent(OWNER), "queue.purge", json!({"queue": "q"}));
+    world.entry(&[push.unwrap(), purge.unwrap()].into_iter().cycle().take(202).collect::<Vec<_>>());
+    let has_first = |world: &World| world.query("queue.show", json!({"task": 2})).is_ok();
+    assert!(has_first(&world));
+    world.set("task_keep_max", 100_001);
+    world.pulse();
+    assert!(!has_first(&world));
 }

@@ -7,6 +7,7 @@ use crate::request::{self, Checked, header};
 use crate::roll::Roll;
 use crate::{Key, Member, SpaceId, quorum};
 use std::collections::HashSet;
+use synod_core::codec::Late;
 use synod_core::council::MEMBERS;
 use synod_core::entry::{Digest, Entry, Envelope, Payload, RAW, Request};
 use synod_core::fold::{FOLD_VERSION, Fold};
@@ -181,7 +182,7 @@ fn founding(roll: &Roll, time: Millis) -> Vec<u8> {
     }));
     let requests = [
         Request { bytes: genesis.bytes, ..section },
-        own(&verbs::Command::Epoch(verbs::OpenEpoch { version: "" })),
+        own(&verbs::Command::Epoch(verbs::OpenEpoch { version: "", fitting: Late(None) })),
         seat(1, &roll.founders),
     ];
     synod_core::entry::compose(&header(FOLD_VERSION, 1, time), &requests)

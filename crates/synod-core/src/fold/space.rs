@@ -31,7 +31,7 @@ impl Fold {
         match command {
             verbs::Command::Genesis(genesis) if self.protects_owners() => self.dissolve(genesis),
             verbs::Command::Genesis(genesis) => self.genesis(genesis),
-            verbs::Command::Epoch(_) => self.open_epoch(),
+            verbs::Command::Epoch(epoch) => self.open_epoch(epoch),
             verbs::Command::Pulse(_) => self.out.reply(&verbs::Nothing {}),
             verbs::Command::GoOn(go_on) => {
                 self.out.event(&verbs::WentOn { away_ms: go_on.away_ms });
@@ -113,7 +113,11 @@ impl Fold {
         self.out.reply(&verbs::Nothing {})
     }
 
-    fn open_epoch(&mut self) -> Verdict {
+    fn open_epoch(&mut self, epoch: &verbs::OpenEpoch<'_>) -> Verdict {
+        if let Some(fitting) = epoch.fitting.0 {
+            let now = self.time;
+            self.machines.with_queue(|queues| queues.note_fitting(fitting, now));
+        }
         let (kept, voided) = self.suspend_waits();
         self.out.event(&verbs::EpochOpened { epoch: self.epoch.0, kept, voided });
         self.out.reply(&verbs::Nothing {})

@@ -345,7 +345,7 @@ tables! {
         /// Tasks whose previous lease was lost.
         suspects: super::Suspects,
         /// How many ended tasks of a queue the memory of the leading node can hold; 0 if it has not said.
-        kept_by_memory: Cell<u64>,
+        fitting: Cell<u64>,
     }
 }
 

@@ -66,6 +66,8 @@ record! {
     pub struct OpenEpoch<'a> {
         /// Version of the binary.
         version: &'a str,
+        /// How many ended tasks of a queue fit into its memory.
+        fitting: Late<u64>,
     }
     /// Only advances time.
     pub struct Pulse {}

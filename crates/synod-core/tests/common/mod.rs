@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::fmt::{Display, Write};
 use std::sync::LazyLock;
 use synod_core::catalogue::{self, Spec};
-use synod_core::codec::{Reader, Wire};
+use synod_core::codec::{Late, Reader, Wire};
 use synod_core::effects::{Item, items};
 use synod_core::entry::{Entry, Envelope, Guard, Header, JSON, Request, compose};
 use synod_core::erasable::{StandIn, spell_json};
@@ -100,7 +100,10 @@ impl World {
             tickets: BTreeMap::new(),
             firsts: Vec::new(),
         };
-        world.entry(&[genesis(), node(&space::Command::Epoch(space::OpenEpoch { version: "test" }))]);
+        world.entry(&[
+            genesis(),
+            node(&space::Command::Epoch(space::OpenEpoch { version: "test", fitting: Late(None) })),
+        ]);
         world
     }
 
@@ -132,7 +135,7 @@ impl World {
     /// Restarts the node: opens a new epoch.
     pub fn restart(&mut self) -> Applied {
         (self.epoch, self.seq) = (self.epoch + 1, 0);
-        self.entry(&[node(&space::Command::Epoch(space::OpenEpoch { version: "test" }))])
+        self.entry(&[node(&space::Command::Epoch(space::OpenEpoch { version: "test", fitting: Late(None) }))])
     }
 
     /// An entry that only carries time.

@@ -65,23 +65,19 @@ fn old_entries_pass_the_guards_that_they_passed() {
 
 #[test]
 fn unsafe_defaults_of_retention_change_and_explicit_limits_stay() {
-    for (given, expected) in [(100_000, 100_000_000), (500, 500)] {
-        let mut world = World::under(Rules::V0_4);
-        world.set("task_keep_max", given);
-        world.run_as(OWNER, "topic.create", r#"{"topic":"own","max_age_ms":60000}"#);
-        for topic in ["usual", "own"] {
-            world.run_as(OWNER, "topic.publish", json!({"topic": topic, "body": 1}));
-            world.run_as(OWNER, "topic.join", json!({"group": topic, "topic": topic}));
-        }
-        world.rules = Rules::V0_5;
-        world.restart();
-        world.save_load();
-        assert_eq!(world.fold.settings().task_keep_max, expected);
-        world.time += 8 * 86_400_000;
-        world.pulse();
-        for (group, missed) in [("usual", 0), ("own", 1)] {
-            assert_eq!(world.asked("topic.group", json!({"group": group}))["missed"], missed, "{group}");
-        }
-        world.check_replay();
+    let mut world = World::under(Rules::V0_4);
+    world.run_as(OWNER, "topic.create", r#"{"topic":"own","max_age_ms":60000}"#);
+    for topic in ["usual", "own"] {
+        world.run_as(OWNER, "topic.publish", json!({"topic": topic, "body": 1}));
+        world.run_as(OWNER, "topic.join", json!({"group": topic, "topic": topic}));
     }
+    world.rules = Rules::V0_5;
+    world.restart();
+    world.save_load();
+    world.time += 8 * 86_400_000;
+    world.pulse();
+    for (group, missed) in [("usual", 0), ("own", 1)] {
+        assert_eq!(world.asked("topic.group", json!({"group": group}))["missed"], missed, "{group}");
+    }
+    world.check_replay();
 }

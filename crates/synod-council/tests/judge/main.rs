@@ -5,7 +5,7 @@ mod ownership;
 
 use serde_json::{Value, json};
 use synod_core::catalogue::{self, Right};
-use synod_core::codec::Wire;
+use synod_core::codec::{Late, Wire};
 use synod_core::effects::What;
 use synod_core::entry::{Envelope, JSON, Request};
 use synod_core::fold::Fold;
@@ -186,7 +186,7 @@ fn a_proposer_cannot_speak_as_the_node() {
     for command in [
         verbs::Command::Withdraw(verbs::Withdraw { callers: vec![absent] }),
         verbs::Command::TurnBack(verbs::TurnBack { to: Millis(1) }),
-        verbs::Command::Epoch(verbs::OpenEpoch { version: "" }),
+        verbs::Command::Epoch(verbs::OpenEpoch { version: "", fitting: Late(None) }),
         verbs::Command::Mark(verbs::Mark {}),
         verbs::Command::Repair(verbs::Repair { what: "all", token: Some([1; 32]), lost: false, clock: None }),
         verbs::Command::Members(verbs::Members {

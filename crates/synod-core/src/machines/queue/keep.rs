@@ -25,6 +25,19 @@ record! {
 }
 
 impl Queues {
+    /// How many ended tasks each queue keeps.
+    pub(super) fn kept_max(&self, settings: &Settings) -> u64 {
+        crate::settings::tasks_kept(settings.task_keep_max, *self.tables.fitting.get())
+    }
+
+    /// Notes how many of them fit into the memory of the node that leads now.
+    pub(crate) fn note_fitting(&mut self, fitting: u64, now: Millis) {
+        if fitting < *self.tables.fitting.get() {
+            self.tables.keep.change_all(|_, _| now);
+        }
+        self.tables.fitting.set(fitting);
+    }
+
     /// Remembers the reply to a request key of an unfinished task, until the task is done or deleted.
     pub(crate) fn keep_reply(
         &mut self,

@@ -332,7 +332,7 @@ impl Queues {
             self.recount(task, queue);
         }
         let kept = self.tables.tallies.get(Serial(queue as u64)).map_or(0, |tally| tally.kept);
-        if kept > settings.task_keep_max {
+        if kept > self.kept_max(settings) {
             // The many tasks of one caller must not displace the results of others.
             let own =
                 self.deletable(self.crowding(task, queue, kept).filter(|it| !self.tables.pinned.has(*it)));

@@ -154,7 +154,7 @@ impl Queues {
         while let Some((_, at, _)) = oldest(self) {
             let due = forget_at(at, settings.task_keep_ms, settings);
             let kept = self.tables.tallies.get(key).map_or(0, |tally| tally.kept);
-            if due > now && !is_surplus(kept, settings.task_keep_max, settings) {
+            if due > now && !is_surplus(kept, self.kept_max(settings), settings) {
                 next = Some(due);
                 break;
             }

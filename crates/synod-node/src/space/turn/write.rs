@@ -10,8 +10,10 @@ use crate::store::checkpoints::Retention;
 use crate::store::parts::disk;
 use std::time::Instant;
 use synod_core::catalogue::Class;
+use synod_core::codec::Late;
 use synod_core::entry::Request;
 use synod_core::machines::space as verbs;
+use synod_core::settings::tasks_fitting;
 
 /// Maximum number of withdrawals in one command.
 const WITHDRAW_MAX: usize = 4096;
@@ -223,7 +225,10 @@ impl Space {
         let away = self.parts.replica.away(heard, lead.clock.now(&*self.shared.source));
         // Otherwise all the time since the last entry counts as a pause.
         let first = genesis.or(away.map(|away_ms| own(&verbs::Command::GoOn(verbs::GoOn { away_ms }))));
-        let epoch = own(&verbs::Command::Epoch(verbs::OpenEpoch { version: env!("CARGO_PKG_VERSION") }));
+        // The members of a council do not trust one another's memory.
+        let fitting = Late(fold.council().is_none().then(|| tasks_fitting(self.shared.memory.allowed)));
+        let epoch =
+            own(&verbs::Command::Epoch(verbs::OpenEpoch { version: env!("CARGO_PKG_VERSION"), fitting }));
         let repair = crate::store::damage::repairs::taken_over(&self.shared.files.dir);
         let requests: Vec<Request> = first.into_iter().chain([epoch]).chain(repair).collect();
         match self.write_own(&requests)? {

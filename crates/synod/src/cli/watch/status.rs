@@ -108,7 +108,8 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     }
     if !fleet.queues.is_empty() {
         out.push_str(&format!("\n{}", of_queues(&fleet.queues, paint)));
-        if let Some(why) = deleted_early(&space, &fleet).await.filter(|_| at.is_none()) {
+        let memory = numbers.get("memory_limit_bytes").and_then(Value::as_u64).unwrap_or(0);
+        if let Some(why) = deleted_early(&space, &fleet, memory).await.filter(|_| at.is_none()) {
             out.push_str(&format!("{} {why}\n", paint.yellow("warning:")));
         }
     }
@@ -124,10 +125,12 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
 }
 
 /// Names a queue whose ended tasks go by their number, before their time is up.
-async fn deleted_early(space: &synod_client::Space, fleet: &Fleet) -> Option<String> {
+async fn deleted_early(space: &synod_client::Space, fleet: &Fleet, memory: u64) -> Option<String> {
+    use synod_core::settings::{tasks_fitting, tasks_kept};
     let settings = space.send(&space::Settings {}).await.ok()?.settings;
     let setting = |name| Some(settings.iter().find(|row| row.name == name)?.value);
-    let (most, keep_ms) = (setting("task_keep_max")?, setting("task_keep_ms")?);
+    let (most, keep_ms) =
+        (tasks_kept(setting("task_keep_max")?, tasks_fitting(memory)), setting("task_keep_ms")?);
     for one in fleet.queues.iter().filter(|it| it.counts.done > most) {
         let old = json!({"queue": one.queue, "state": "done", "limit": 1, "until": fleet.now.saturating_sub(keep_ms / 10 * 9)});
         if items(&space.call("queue", "list", &old).await.ok()?["tasks"]).is_empty() {
