@@ -479,7 +479,7 @@ export interface ShowReply extends Reply {
   /** How often it was claimed and released. */
   released?: number;
   /** What the answer decides, if the node asked the question. */
-  matter?: "task" | "command" | "family" | "pushes" | "budget" | "price" | "firing" | "restore";
+  matter?: "task" | "command" | "family" | "pushes" | "budget" | "price" | "firing" | "restore" | "backlog" | "ballot";
   /** What the node's question is about, such as `agent heron` for a budget. */
   subject?: string;
   /** The task that led to it. */

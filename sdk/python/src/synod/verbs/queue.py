@@ -678,7 +678,7 @@ class ShowReply(Reply):
     released: int | None = None
     """How often it was claimed and released."""
 
-    matter: Literal["task", "command", "family", "pushes", "budget", "price", "firing", "restore"] | None = None
+    matter: Literal["task", "command", "family", "pushes", "budget", "price", "firing", "restore", "backlog", "ballot"] | None = None
     """What the answer decides, if the node asked the question."""
 
     subject: str | None = None
