@@ -1,7 +1,6 @@
 // Blocks exclude each other, nested ones re-enter, and the locks and keys of a handler belong to its task.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { HeldError, SetupError, Synod, UnauthenticatedError } from "synod";

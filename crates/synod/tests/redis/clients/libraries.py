@@ -62,6 +62,7 @@ huey = RedisHuey("tasks", url=url)
 
 @huey.task()
 def double(number: int) -> int:
+    """The task that Huey schedules."""
     return 2 * number
 
 
