@@ -10,7 +10,7 @@
 //! There is no framework: routes are one table generated from the catalogue, so every command and query has one (see `docs/adr/0005-hyper-without-a-framework.md`).
 //!
 //! Limits are checked before credentials: header size, body length, number and speed of connections.
-//! These paths need no credential: `/`, `/healthz`, `/readyz`, `/openapi.json`, the files of the console, public cards of A2A, and `/metrics` from this machine.
+//! These paths need no credential: `/`, `/healthz`, `/readyz`, `/openapi.json`, the files of the console, and public cards of A2A.
 //! Without a token their answers contain no name of a space, no path and no version.
 //!
 //! With a certificate the server speaks TLS (`tls`). Without one it listens on loopback, unless the options explicitly allow more.

@@ -95,12 +95,13 @@ impl Synod {
         self.inner.wire.target()
     }
 
-    /// Returns the names of the spaces that this client may read.
+    /// Returns the names of the spaces that this client may read, without the shards of hash tables.
     pub async fn spaces(&self) -> Result<Vec<String>, Error> {
-        let metrics = self.get("/metrics").await?;
-        let named =
-            |line: &str| Some(line.strip_prefix("synod_index{space=\"")?.split_once('"')?.0.to_owned());
-        Ok(metrics.lines().filter_map(named).collect())
+        #[derive(serde::Deserialize)]
+        struct Reply {
+            spaces: Vec<String>,
+        }
+        Ok(crate::table::parse::<Reply>(&self.get("/spaces").await?)?.spaces)
     }
 
     /// Reads a text at a path of the node outside of any space, such as `/healthz`, `/readyz` or `/metrics`.
@@ -225,7 +226,7 @@ impl Space {
     async fn elsewhere(&self, queue: &str, count: fn(queue::StatsReply) -> u64) -> Vec<(String, u64)> {
         let mut found = Vec::new();
         for name in self.synod.spaces().await.unwrap_or_default() {
-            if *name == *self.name || name.starts_with("dht.") || found.len() == ELSEWHERE_MAX {
+            if *name == *self.name || found.len() == ELSEWHERE_MAX {
                 continue;
             }
             let stats = self.synod.space(&name).send(&queue::Stats { queue: queue.into() }).await;

@@ -120,7 +120,7 @@ impl Table {
     }
 }
 
-fn parse<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
+pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
     serde_json::from_str(text)
         .map_err(|error| Fault::Answer(format!("cannot read the reply: {error}")).into())
 }

@@ -236,7 +236,7 @@ def test_a_second_caller_sees_and_changes_nothing(client: Client, ann: Caller) -
     for path in [f"/v1/{client.space_name}/{it}" for it in ("events", "queue/stats?queue=work", "space/show")]:
         with ben.open(path=path) as response:
             assert response.status == 403, path
-    for path in ("/metrics", "/readyz", "/audit", "/copy", "/cluster", "/console/session"):
+    for path in ("/metrics", "/spaces", "/readyz", "/audit", "/copy", "/cluster", "/console/session"):
         with ben.open(path=path) as response:
             assert client.space_name.encode() not in response.read(), path
     assert ben.send("secret", contextId="talk", messageId="m")["id"] != task

@@ -228,6 +228,10 @@ impl Server {
                 }
                 Ok(to_wire::json(Body::full(self.members().await)))
             }
+            Route::Spaces => {
+                let token = self.authenticate(&parts.headers)?;
+                Ok(to_wire::json(Body::full(Box::pin(self.list_spaces(&token)).await)))
+            }
             Route::DeleteSpace => {
                 let token = self.authenticate(&parts.headers)?;
                 let body = self.body(&parts.headers, incoming, announced, pace).await?;

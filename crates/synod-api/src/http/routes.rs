@@ -12,6 +12,7 @@
 //!   /v1/{space}/journal/subscribe  GET, the events of journals the same way
 //!   /v1/{space}/queue/subscribe    GET, the output of a task the same way
 //!   /dht/{table}/{verb}            POST commands · GET or POST queries of a hash table; /dht lists the tables
+//!   /spaces                        GET, the spaces that the token may read; POST to /spaces/delete deletes one
 //!   /copy                          GET, the files of the data directory, for `synod backup`
 //!   /cluster                       GET, the members of the cluster; POST, changes them
 //!   /console/…                     GET, POST, the web console
@@ -75,6 +76,8 @@ pub enum Route<'p> {
     Audit,
     /// The members of the cluster.
     Cluster,
+    /// The list of spaces.
+    Spaces,
     /// Deletes a space.
     DeleteSpace,
     /// A file or a call of the web console.
@@ -157,6 +160,7 @@ pub fn find<'p>(method: &Method, path: &'p str) -> Result<Route<'p>, No> {
         "/copy" => (READ, Route::Copy),
         "/audit" => (READ, Route::Audit),
         "/cluster" => ("GET, HEAD, POST", Route::Cluster),
+        "/spaces" => (READ, Route::Spaces),
         "/spaces/delete" => ("POST", Route::DeleteSpace),
         "/dht" | "/dht/" => ("GET, HEAD, POST", Route::Table(None)),
         "/mcp" => ("POST, GET, DELETE", Route::Mcp),

@@ -94,6 +94,7 @@ import agent-mail mail.json
 export
 cluster status
 repair token
+space list
 space delete other --agreed
 "#;
 

@@ -199,9 +199,16 @@ fn without_a_token_no_names_are_revealed() {
     wire.send(api.post("/v1/secret-project/queue/push", PUSH));
     assert_eq!(wire.response().status, 200);
     let data = api.dir.path().to_str().unwrap();
-    for path in
-        ["/", "/healthz", "/readyz", "/metrics", "/openapi.json", "/v1/secret-project/queue/stats", "/x"]
-    {
+    for path in [
+        "/",
+        "/healthz",
+        "/readyz",
+        "/metrics",
+        "/spaces",
+        "/openapi.json",
+        "/v1/secret-project/queue/stats",
+        "/x",
+    ] {
         wire.send(format!("GET {path} HTTP/1.1\r\nhost: localhost\r\n\r\n"));
         let body = wire.response().body;
         let version = format!("\"version\":\"{}\"", env!("CARGO_PKG_VERSION"));
@@ -225,6 +232,10 @@ fn without_a_token_no_names_are_revealed() {
     wire.send(api.get("/metrics").replace(&api.token, "guest"));
     let body = wire.response().body;
     assert!(body.contains("space=\"default\"") && !body.contains("secret-project"), "{body}");
+    for (token, spaces) in [(&*api.token, &["default", "secret-project"][..]), ("guest", &["default"])] {
+        wire.send(api.get("/spaces").replace(&api.token, token));
+        assert_eq!(wire.response().json()["spaces"], serde_json::json!(spaces));
+    }
     wire.send(api.get("/metrics").replace(&api.token, "nobodys"));
     assert_eq!(wire.response().status, 401);
 }

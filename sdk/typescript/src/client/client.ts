@@ -205,8 +205,8 @@ export class Synod implements Caller {
 
   /** Returns the spaces that the token gives access to, without the shards of hash tables. */
   async spaces(): Promise<string[]> {
-    const metrics = decoder.decode(await this.node.send({ ...this.ask("GET", "", {}), path: "/metrics" }));
-    return [...metrics.matchAll(/^synod_index\{space="(?!dht\.)([^"]+)"/gm)].map(([, name]) => name!);
+    const reply = await this.node.send({ ...this.ask("GET", "", {}), path: "/spaces", headers: {} });
+    return (parse(decoder.decode(reply)) as { spaces: string[] }).spaces;
   }
 
   /** Returns the hash tables that the token gives access to. */

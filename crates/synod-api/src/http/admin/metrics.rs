@@ -115,7 +115,7 @@ fn whole(name: &str, of_spaces: impl Iterator<Item = u64>) -> Option<u64> {
     }
 }
 
-/// The SDKs list spaces by this name.
+/// The name that dashboards of earlier releases use.
 const OLD_INDEX: (&str, &str, &str, Read) =
     ("index", "counter", "The older form of synod_durable_index.", |s| s.index);
 
@@ -183,7 +183,7 @@ impl Server {
 
     /// One value per space in `seen`, or totals if it contains none.
     ///
-    /// Spaces that are `elsewhere` get only their index, by which clients list spaces.
+    /// Spaces that are `elsewhere` get only their index.
     fn node_metrics(
         &self,
         seen: &NodeStatus,

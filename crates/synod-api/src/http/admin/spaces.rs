@@ -1,11 +1,18 @@
-//! `POST /spaces/delete`: the owner deletes a space.
+//! Lists and deletes the spaces of a node or a cluster.
 
 use crate::http::Server;
+use crate::http::table::is_shard;
 use crate::http::wire::problem::{No, Problem, invalid};
 use serde_json::{Value, json};
 use synod_node::node::{Fault, check_name};
 
 impl Server {
+    /// Answers `GET /spaces`: those that the token may read, without the shards of hash tables.
+    pub(crate) async fn list_spaces(&self, token: &[u8; 32]) -> String {
+        let names = self.visible(token).await.into_iter().map(|(name, _)| name);
+        json!({"spaces": Vec::from_iter(names.filter(|name| !is_shard(name)))}).to_string()
+    }
+
     /// Answers `POST /spaces/delete`.
     pub(crate) async fn delete_space(&self, token: &[u8; 32], body: &[u8]) -> Result<String, No> {
         if *token != self.node.owner() {

@@ -1,4 +1,4 @@
-//! `synod space delete`: removes a space with all its data, from one node or from a whole cluster.
+//! `synod space list` and `delete`: the spaces of one node or of a whole cluster.
 
 use crate::cli::common::args::{Typed, flag, word};
 use crate::cli::common::exit::{Exit, Failure};
@@ -7,7 +7,19 @@ use crate::cli::show::harmless;
 use clap::{ArgMatches, Command};
 use serde_json::json;
 
-/// Defines the command.
+/// Defines `list`.
+pub fn list_command() -> Command {
+    Command::new("list").about("List the spaces that your token may read")
+}
+
+/// Prints one name in each line.
+pub async fn list(place: &Place) -> Result<Exit, Failure> {
+    let spaces = place.synod()?.spaces().await?;
+    let lines = Vec::from_iter(spaces.iter().map(|name| harmless(name)));
+    place.say(json!({"spaces": spaces}), lines.join("\n"))
+}
+
+/// Defines `delete`.
 pub fn delete_command() -> Command {
     Command::new("delete")
         .about("Delete a space with all its data, on all machines; cannot be undone")

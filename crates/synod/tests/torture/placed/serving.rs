@@ -86,6 +86,7 @@ fn a_member_without_the_space_serves_every_protocol_with_the_tokens_of_that_spac
             ("/console/cluster", "leader"),
             (&format!("/console/lives?space=default&task={}&last={}", pushed["task"], pushed["index"]), "{"),
             ("/metrics", r#"synod_index{space="default"}"#),
+            ("/spaces", r#"["default"]"#),
             ("/cluster", "placement"),
         ] {
             let (status, body) = get(&wren, path);

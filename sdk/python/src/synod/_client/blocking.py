@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 from collections.abc import Sequence
 from contextlib import suppress
 from types import TracebackType
@@ -161,8 +160,8 @@ class Client:
 
     def spaces(self) -> list[str]:
         """Return the spaces that the token gives access to, without the shards of hash tables."""
-        metrics = self._node.send("GET", "/metrics", None, dict(self._headers), patience=self._patience)
-        return re.findall(r'^synod_index\{space="(?!dht\.)([^"]+)"', metrics.decode(), re.MULTILINE)
+        reply = self._node.send("GET", "/spaces", None, {}, patience=self._patience)
+        return list(json.loads(reply)["spaces"])
 
     def tables(self) -> list[TableInfo]:
         """Return the hash tables that the token gives access to."""
