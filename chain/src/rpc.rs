@@ -64,13 +64,16 @@ pub struct Receipt {
     pub status: U64,
     pub gas_used: U64,
     pub effective_gas_price: U128,
+    /// What a rollup such as Optimism or Base charges for the data, besides the gas.
+    pub l1_fee: Option<U256>,
     pub contract_address: Option<Address>,
 }
 
 impl Receipt {
     /// What its sender has paid, in wei.
     pub fn cost(&self) -> U256 {
-        U256::from(self.gas_used) * U256::from(self.effective_gas_price)
+        let gas = U256::from(self.gas_used) * U256::from(self.effective_gas_price);
+        gas.saturating_add(self.l1_fee.unwrap_or_default())
     }
 }
 

@@ -104,6 +104,24 @@ fn a_node_with_the_state_of_128_blocks_is_enough() {
     assert_eq!(world.chain.balance(PAYEE), U256::from(2));
 }
 
+#[test]
+fn the_daily_limit_counts_the_data_fee_of_a_rollup() {
+    let world = World::new();
+    let rollup = provider(&world, |method, params, ask| {
+        let mut answer = ask(method, params)?;
+        if method == "eth_getTransactionReceipt" && answer.is_object() {
+            answer["l1Fee"] = json!(U256::from(10).pow(U256::from(18)));
+        }
+        Ok(answer)
+    });
+    let _sender = world.starts(&format!("send --as sender --poll-ms 10 {rollup}"));
+    for outcome in [DONE, "waits for the daily limit"] {
+        world.decide(&format!("pay {PAYEE} 1wei"));
+        mines_far_until(&world, outcome);
+    }
+    assert_eq!(world.chain.balance(PAYEE), U256::from(1));
+}
+
 /// A provider that searches at most so many blocks at a time.
 pub fn searching(world: &World, most: u64) -> String {
     provider(world, move |method, params, ask| {
