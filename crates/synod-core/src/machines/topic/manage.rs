@@ -34,8 +34,8 @@ impl Topics {
             defaults.count &= configure.max_count.is_none();
         }
         let is_resized = configure.max_bytes.or(configure.max_count).is_some();
-        // An open question that still applies stays.
-        if is_resized && !(self.is_asked(topic) && self.is_nearly_full(topic)) {
+        // A person's answer stays, and so does a question that still applies.
+        if is_resized && self.is_asked(topic) && !self.is_nearly_full(topic) {
             self.forget_backlog(topic, out);
         }
         out.event(&TopicConfigured { topic: configure.topic });

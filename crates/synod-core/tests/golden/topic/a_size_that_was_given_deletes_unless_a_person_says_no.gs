@@ -29,6 +29,12 @@
 {"topic":"news","first":3,"last":3}
 exhausted: `news` is full of messages that a group has not finished; find it with `synod topic show news` and let it catch up, or change the limit with `synod topic configure`
 
+# Another size does not undo the answer.
+> heron topic.configure {"topic":"news","max_count":1}
+---
+  topic.configured {"topic":"news"}
+{"max_age_ms":604800000,"max_bytes":10737418240,"max_count":1}
+
 > heron topic.configure {"topic":"news","max_count":100}
 > heron topic.publish {"topic":"news","body":4}
 ---
