@@ -150,6 +150,16 @@ fn a_terminal_that_goes_away_ends_the_program_unless_that_is_to_be_ignored() {
 }
 
 #[test]
+fn a_program_ends_when_its_node_stays_silent() {
+    let mut house = House::open();
+    let mut run = house.spawn(&["run", "--lock", "a", "--", "sh", "-c", "echo $$ > pid; exec sleep 600"]);
+    until("it runs", || !house.lines("pid").is_empty());
+    house.kill();
+    assert_eq!(run.0.wait().unwrap().code(), Some(123));
+    assert!(gone(&house, "pid"));
+}
+
+#[test]
 fn signals_are_passed_on_and_a_killed_run_lets_go() {
     let mut house = House::open();
     let program = "trap 'echo told > told; exit 9' TERM; echo $$ > pid; while :; do sleep 0.05; done";

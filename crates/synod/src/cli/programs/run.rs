@@ -17,7 +17,7 @@
 
 mod hold;
 
-use self::hold::{SESSION_MS, Tenure, Want};
+use self::hold::{GRACE, SESSION_MS, Tenure, Want};
 use crate::cli::common::args::{Typed, flag, option, program};
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::place::Place;
@@ -34,10 +34,8 @@ use std::time::{Duration, Instant};
 use synod_client::Agent;
 use synod_client::repository::Repository;
 
-/// How long to wait for a node that is away.
+/// How long to wait for a node that is away, before the program has started.
 const PATIENCE: Duration = Duration::from_secs(3_600);
-/// The time between SIGTERM and SIGKILL.
-const GRACE: Duration = Duration::from_secs(5);
 /// Longest note, in bytes, as `lock.acquire` allows.
 const NOTE_MAX: usize = 1_000;
 
@@ -55,7 +53,7 @@ pub fn command() -> Command {
         .arg(option("name", "AGENT", "Agent that holds the lock; default: --as, else run-HOST"))
         .arg(option("note", "TEXT", "Purpose, shown to agents that wait for the lock; default: the command"))
         .arg(program("The program and its arguments").required(true))
-        .after_help("CMD gets these environment variables: SYNOD_LOCK (the lock's number), SYNOD_FENCE and SYNOD_IF_LOCK (NAME@FENCE, for --if-lock); SYNOD_TERM and SYNOD_IF_TERM (NAME@TERM, for --if-term); SYNOD_AGENT and SYNOD_SPACE.\nExit status: the status of CMD; 128 plus the signal that ended CMD; 123: the lock or the term was lost; 124: not granted in time; 126 or 127: CMD cannot be run.\nCMD and its descendants end with the lock or the term, also if `run` is killed. To have the late writes of a stalled machine refused, use --if-lock \"$SYNOD_IF_LOCK\" and --if-term \"$SYNOD_IF_TERM\" in CMD.\n\nExamples: synod run --lock 'src/auth/**' --wait 5m -- cargo fix\n          synod run --leader nightly-job -- ./nightly.sh")
+        .after_help("CMD gets these environment variables: SYNOD_LOCK (the lock's number), SYNOD_FENCE and SYNOD_IF_LOCK (NAME@FENCE, for --if-lock); SYNOD_TERM and SYNOD_IF_TERM (NAME@TERM, for --if-term); SYNOD_AGENT and SYNOD_SPACE.\nExit status: the status of CMD; 128 plus the signal that ended CMD; 123: the lock or the term was lost; 124: not granted in time; 126 or 127: CMD cannot be run.\nCMD and its descendants end with the lock or the term, also if `run` is killed or the node does not answer for 15 s. To have the late writes of a stalled machine refused, use --if-lock \"$SYNOD_IF_LOCK\" and --if-term \"$SYNOD_IF_TERM\" in CMD.\n\nExamples: synod run --lock 'src/auth/**' --wait 5m -- cargo fix\n          synod run --leader nightly-job -- ./nightly.sh")
 }
 
 /// The parsed arguments.

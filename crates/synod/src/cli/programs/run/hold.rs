@@ -1,7 +1,7 @@
 //! A lock or an election held by this process: acquiring, keeping, losing and releasing it.
 //!
 //! The loss is reported by an event (it was revoked or expired), by the end of the token, or by the end of the session, which the next heartbeat detects.
-//! A node that does not answer is no loss: without a node no other agent can acquire it, and a restart extends the deadlines.
+//! A node that does not answer may still serve others. So silence is a loss too, early enough for the program to end before its session does.
 
 use crate::cli::common::exit::{Exit, Failure};
 use crate::cli::common::json::typed;
@@ -18,6 +18,10 @@ use tokio::task::JoinHandle;
 
 /// How long the session, and with it the lock, outlives this process.
 pub const SESSION_MS: u64 = 20_000;
+/// The time between SIGTERM and SIGKILL.
+pub const GRACE: Duration = Duration::from_secs(5);
+/// The time between two heartbeats.
+const BEAT: Duration = Duration::from_secs(2);
 /// The length of one waiting request; then it is repeated.
 const WAIT_MS: u64 = 3_600_000;
 
@@ -226,15 +230,22 @@ fn say(text: &str) {
     show::note(format!("{} {}", Paint::stderr().dim("synod:"), show::harmless(text)));
 }
 
-/// Keeps the session alive; reports the loss when it has ended.
+/// Keeps the session alive; reports the loss when it has ended, or may end within the grace.
 async fn heart(agent: Agent, tell: watch::Sender<Option<String>>) {
-    loop {
-        tokio::time::sleep(Duration::from_millis(SESSION_MS / 3)).await;
-        if let Err(Error::Refused(refusal)) = agent.heartbeat().await {
-            tell.send_replace(Some(refusal.detail));
-            return;
+    let silence = Duration::from_millis(SESSION_MS) - GRACE;
+    // When the last heartbeat with an answer was sent. The node has renewed the session after that.
+    let mut heard = tokio::time::Instant::now();
+    let why = loop {
+        let sent = tokio::time::Instant::now();
+        match tokio::time::timeout_at(heard + silence, agent.heartbeat()).await {
+            Ok(Ok(_)) => heard = sent,
+            Ok(Err(Error::Refused(refusal))) => break refusal.detail,
+            Ok(Err(_)) if sent < heard + silence => {}
+            _ => break format!("the node has not answered for {} s", silence.as_secs()),
         }
-    }
+        tokio::time::sleep_until(sent + BEAT).await;
+    };
+    tell.send_replace(Some(why));
 }
 
 /// Watches for the event that ends it; `field` of the event holds its number.
