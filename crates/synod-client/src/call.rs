@@ -31,6 +31,11 @@ const OF_TASKS: [(&str, &str); 11] = [
 ];
 const LEASING: [(&str, &str); 2] = [("lock", "acquire"), ("election", "campaign")];
 
+/// Whether a command of [`Space::with_parent`] names that task.
+pub fn names_task(machine: &str, verb: &str) -> bool {
+    OF_TASKS.contains(&(machine, verb))
+}
+
 tokio::task_local! {
     /// The space of the run whose function is running, for the other clients of its worker.
     pub(crate) static RUN_SPACE: Space;
@@ -65,7 +70,7 @@ impl Space {
         let (body, key) = (String::new(), self.key.as_deref().map(str::to_owned));
         let is_leasing = LEASING.contains(&(machine, verb));
         let around = || RUN_SPACE.try_with(|run| run.parent.filter(|_| run.is_same_sender(self))).ok()?;
-        let parent = OF_TASKS.contains(&(machine, verb)).then(|| self.parent.or_else(around)).flatten();
+        let parent = names_task(machine, verb).then(|| self.parent.or_else(around)).flatten();
         let headers = parent.map(|task| ("synod-parent", task.to_string())).into_iter().collect();
         let step = STEP
             .try_with(RunningStep::clone)

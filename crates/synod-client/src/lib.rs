@@ -94,7 +94,7 @@ pub use aggregate::{Aggregate, Aggregates, Decided, HeldState, Undecided};
 pub use auction::{Asked, Attended, Award, Call as AuctionCall, Offer, Terms, Work};
 pub use ballot::{Ask, Cast, Certified, Decision, Key, certify, check_certificate, key_file};
 pub use blob::{About, Stored};
-pub use call::Call;
+pub use call::{Call, names_task};
 pub use doc::{DocCopy, DocFile, Rule, State, Synced, Turn as DocTurn};
 pub use election::{Campaign, Lead, Leader, Term};
 pub use error::{Error, Fault, Refusal};

@@ -297,11 +297,20 @@ impl Blobs {
         self.tables.mentions.get(serial).copied().unwrap_or(0) + named.copied().unwrap_or(0)
     }
 
-    /// Whether a blob exists, and nothing but so many bodies keeps it.
-    pub fn is_kept_by(&self, hash: &Digest, bodies: u64) -> bool {
-        let serial = self.tables.hashes.get(hash).copied();
+    /// The blobs for a hash as a payload lists it: the one that it mentions, or the stored ones that it names.
+    pub fn listed_as(&self, listed: &Digest) -> Vec<Digest> {
+        match content::meant(listed) {
+            Some((from, to)) => self.tables.hashes.range(from..=to).map(|(hash, _)| *hash).collect(),
+            None => vec![*listed],
+        }
+    }
+
+    /// Whether a blob exists, and nothing keeps it but so many bodies that mention it and so many that name it.
+    pub fn is_kept_by(&self, hash: &Digest, [mentions, names]: [u64; 2]) -> bool {
+        let named = self.tables.named.get(&content::named(hash)).copied().unwrap_or(0);
+        let serial = self.tables.hashes.get(hash).copied().filter(|_| named <= names);
         serial.is_some_and(|it| {
-            self.mentions(it) <= bodies && self.tables.rows.get(it).is_some_and(|row| !row.pinned)
+            self.mentions(it) <= mentions && self.tables.rows.get(it).is_some_and(|row| !row.pinned)
         })
     }
 

@@ -1,5 +1,6 @@
 //! A secret that is redacted is in no file of the data directory, even after a crash. The format of a directory can be shown and upgraded.
 
+use crate::common::child::SYNOD;
 use crate::common::{file_holds, files};
 use crate::house::{House, until};
 use serde_json::Value;
@@ -98,8 +99,10 @@ fn old_damage_stops_no_erasure_and_is_named_if_the_search_meets_it() {
     let fill = || {
         let newest = || house.json(&["status"])["node"]["numbers"]["checkpoint_index"].take();
         let before = newest();
-        (0..12).for_each(|_| drop(house.json(&["kv", "put", "k", &"x".repeat(100_000)])));
-        until("a checkpoint", || newest() != before);
+        until("a checkpoint", || {
+            house.json(&["kv", "put", "k", &"x".repeat(100_000)]);
+            newest() != before
+        });
     };
     house.ask("kv put k old");
     fill();
@@ -116,6 +119,35 @@ fn old_damage_stops_no_erasure_and_is_named_if_the_search_meets_it() {
         let said = house.ask(&format!("redact {how} --reason asked --yes")).to_string();
         assert_eq!(said.contains("0000000001.segment"), how.contains("label"), "{said}");
         assert_eq!(holding(&house, secret), Vec::<PathBuf>::new());
+    }
+}
+
+#[test]
+fn what_a_program_in_the_shell_has_sent_is_erased_with_its_task() {
+    let house = House::open();
+    house.ask("queue push q 1 --labels customer=1");
+    let script = r#"for words in 'mail send clerk' 'topic publish t' 'kv put k'; do "$0" $words "its-$1" || exit; done > /dev/null"#;
+    let worked = house.run(&["work", "q", "--drain", "--", "sh", "-c", script, SYNOD, "address"]);
+    assert!(!holding(&house, "its-address").is_empty(), "{worked:?}");
+    house.ask("redact --label customer=1 --reason asked --yes --state");
+    assert_eq!(holding(&house, "its-address"), Vec::<PathBuf>::new());
+}
+
+#[test]
+fn a_blob_is_erased_with_the_only_run_that_names_it_in_any_form() {
+    let house = House::open();
+    for (nth, (own, other)) in
+        [("", None), ("blob:", None), ("", Some("blob:")), ("blob:", Some(""))].into_iter().enumerate()
+    {
+        std::fs::write(house.path().join("file"), format!("content {nth}")).unwrap();
+        let stored = house.ask("blob put file");
+        let blob = stored["blob"].as_str().unwrap();
+        house.ask(&format!(r#"queue push q {{"file":"{own}{blob}"}} --labels customer={nth}"#));
+        if let Some(other) = other {
+            house.ask(&format!(r#"queue push q {{"file":"{other}{blob}"}}"#));
+        }
+        house.ask(&format!("redact --label customer={nth} --reason asked --yes"));
+        assert_eq!(house.run(&["blob", "get", blob]).exit == 0, other.is_some(), "{nth}");
     }
 }
 

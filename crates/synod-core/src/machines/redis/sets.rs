@@ -86,7 +86,7 @@ impl Keyspace {
         key: Serial,
         (min, max): Scores,
     ) -> impl DoubleEndedIterator<Item = (Place, Item)> {
-        let range = (min <= max).then(|| (key, (min, Serial(0)))..=(key, (max, Serial(u64::MAX))));
+        let range = (min <= max).then_some((key, (min, Serial(0)))..=(key, (max, Serial(u64::MAX))));
         let rows = range.into_iter().flat_map(|range| self.tables.ranked.range(range));
         rows.map(|((_, place), item)| (*place, *item))
     }

@@ -280,7 +280,7 @@ fn unreached(which: &Which, findings: &Findings) -> Vec<String> {
         all.push(format!("the label `{}` itself", show::harmless(label)));
     }
     if !findings.tasks.is_empty() {
-        all.push("names, such as those of steps and keys, and what the tasks have written into shared texts, documents, other tasks or earlier bodies of schedules; find it with --containing".into());
+        all.push("names, such as those of steps and keys, subjects, notes of locks, questions of ballots, and what the tasks have written under other names, or into shared texts, documents, auctions, other tasks or earlier bodies of schedules; find it with --containing".into());
     }
     if !findings.plain_requests.is_empty() || !findings.plain_tasks.is_empty() {
         all.push(old_texts(findings));

@@ -1,7 +1,7 @@
 //! Commands from a program of `synod work`, which belong to its task as those of `task.client` do in the SDKs.
 //!
 //! The node knows only the agent. That may hold several tasks, and the next attempt may have another one.
-//! So pushes, and commands with the key of a step, name the task.
+//! So pushes, commands with the key of a step, and those that store what is erased with the task name it.
 
 use crate::cli::common::args::Typed;
 use crate::cli::common::exit::Failure;
@@ -11,7 +11,7 @@ use crate::cli::{grammar, show};
 use clap::ArgMatches;
 use std::env::var;
 use synod_client::verbs::queue::{Show, ShowReply};
-use synod_client::{Error, KEY_REUSED, Space, repeated_command};
+use synod_client::{Error, KEY_REUSED, Space, names_task, repeated_command};
 
 /// The space of the task, if the command acts under the name of its worker.
 fn space_of_holder(place: &Place) -> Option<String> {
@@ -49,7 +49,8 @@ pub async fn space(place: &Place, command: &str, matches: &ArgMatches) -> Result
     let (space, has_key) = (place.space()?, has_step_key(matches));
     let pushes = matches!(command, "queue.push" | "queue.push_all" | "space.txn" | "schedule.fire");
     let is_holder = space_of_holder(place).is_some();
-    let own = if is_holder && (has_key || pushes) { task(place, &space).await? } else { None };
+    let is_of_task = command.split_once('.').is_some_and(|(machine, verb)| names_task(machine, verb));
+    let own = if is_holder && (has_key || is_of_task) { task(place, &space).await? } else { None };
     let own = own.map(|shown| shown.task);
     if pushes && !is_holder && !matches.try_contains_id("parent").unwrap_or(false) {
         // A warning must not keep the command from being sent.

@@ -1,6 +1,6 @@
 //! Tells the blobs that only the selected runs name from those that others need.
 //!
-//! A blob counts the bodies that mention it. It belongs to the runs if all of those are theirs, and the log has no mention by others.
+//! A blob counts the bodies that mention it or contain its name. It belongs to the runs if all of those are theirs, and the log has no mention by others.
 
 use super::search::Found;
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,11 +54,18 @@ impl Mentioned {
             found.iter().flat_map(|it| it.ordinals.iter().map(|ordinal| (Index(it.index), *ordinal)));
         let own = self.counts(fold, tasks, &places.collect());
         let is_own = |hash: &Digest| {
-            !foreign.contains(hash)
-                && fold.machines.blob.is_kept_by(hash, own.get(hash).copied().unwrap_or(0))
+            let forms = [*hash, content::named(hash)];
+            let counts = forms.map(|listed| own.get(&listed).copied().unwrap_or(0));
+            !forms.iter().any(|listed| foreign.contains(listed))
+                && fold.machines.blob.is_kept_by(hash, counts)
         };
-        let blobs = self.blobs.iter().filter(|(hash, _)| !tasks.is_empty() && content::meant(hash).is_none());
-        blobs.map(|(hash, is_result)| (content::name(hash).to_string(), *is_result || is_own(hash))).collect()
+        let mut blobs = BTreeMap::<String, bool>::new();
+        for (listed, is_result) in self.blobs.iter().filter(|_| !tasks.is_empty()) {
+            for hash in fold.machines.blob.listed_as(listed) {
+                *blobs.entry(content::name(&hash).to_string()).or_default() |= *is_result || is_own(&hash);
+            }
+        }
+        blobs
     }
 
     /// How often the state counts each blob for these tasks and places.
