@@ -70,8 +70,17 @@ pub(crate) fn typed<T: Field>(response: Value) -> Result<T, ToolError> {
 /// Finds the space, and starts a node if none runs; called again until it succeeds.
 pub type Find = Box<dyn Fn() -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;
 
+/// Who has come up with a name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Naming {
+    /// A person or the model.
+    Chosen,
+    /// The server, after its client.
+    Generated,
+}
+
 /// Gives the space with the token for the agent of this name.
-pub type Enroll = Box<dyn Fn(String) -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;
+pub type Enroll = Box<dyn Fn(String, Naming) -> Boxed<'static, Result<Space, ToolError>> + Send + Sync>;
 
 /// How long leaving may take; the client waits for this process to exit.
 const LEAVE: Duration = Duration::from_secs(3);
@@ -244,10 +253,10 @@ impl Member {
     }
 
     /// The space in which the agent of this name sends commands.
-    async fn space_of(&self, name: &str) -> Result<Space, ToolError> {
+    async fn space_of(&self, name: &str, naming: Naming) -> Result<Space, ToolError> {
         let space = self.space().await?;
         match &self.enroll {
-            Some(enroll) => enroll(name.to_owned()).await,
+            Some(enroll) => enroll(name.to_owned(), naming).await,
             None => Ok(space.clone()),
         }
     }
@@ -300,7 +309,7 @@ impl Member {
         let agent = match &self.wish.name {
             Some(handle) if handle.contains('@') => {
                 names::check_handle(handle)?;
-                self.space_of(agent_name(handle)).await?.agent(handle)
+                self.space_of(agent_name(handle), Naming::Chosen).await?.agent(handle)
             }
             Some(name) => self.enter(name, &[]).await?,
             None => self.under_a_new_name(client).await?,
@@ -403,10 +412,16 @@ impl Member {
         guards: &'m [Guard],
     ) -> Response<'m> {
         let (body, trace) = (json::write(body), self.trace());
+        // What it says while it holds one task is erased with that task. Tools that push name their parent themselves.
+        let only = <[Handle; 1]>::try_from(self.tasks()).ok();
+        let task = only.filter(|_| machine != "queue").map(|[task]| task.number);
         let send = move |agent: Agent| {
             let (body, trace) = (body.clone(), trace.clone());
             async move {
-                let space = agent.traced(trace.unwrap_or_default());
+                let mut space = agent.traced(trace.unwrap_or_default());
+                if let Some(task) = task {
+                    space = space.with_parent(task);
+                }
                 let call = space.request(machine, verb).body(body).key(key);
                 let guarded = guards.iter().fold(call, |call, guard| match guard {
                     Guard::Lock(name, fence) => call.if_lock(name, *fence),

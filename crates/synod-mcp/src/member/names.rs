@@ -1,6 +1,6 @@
 //! Chooses the name under which a member joins, without races.
 
-use super::Member;
+use super::{Member, Naming};
 use crate::error::ToolError;
 use synod_client::verbs::agent::{Show, ShowReply};
 use synod_client::{Agent, Join, Space};
@@ -19,8 +19,17 @@ const ALLOWED: &str = "call join with a `name` that this credential may use, or 
 
 impl Member {
     pub(super) async fn enter(&self, name: &str, capabilities: &[String]) -> Result<Agent, ToolError> {
+        self.enter_as(name, Naming::Chosen, capabilities).await
+    }
+
+    async fn enter_as(
+        &self,
+        name: &str,
+        naming: Naming,
+        capabilities: &[String],
+    ) -> Result<Agent, ToolError> {
         check(name)?;
-        let space = &self.space_of(name).await?;
+        let space = &self.space_of(name, naming).await?;
         // Capabilities are set by joining, so they need a new session.
         if self.wish.resumes
             && capabilities.is_empty()
@@ -69,7 +78,7 @@ impl Member {
             if self.is_taken(shown, None) || denied && is_known {
                 continue;
             }
-            let agent = match self.enter(&name, &[]).await {
+            let agent = match self.enter_as(&name, Naming::Generated, &[]).await {
                 Ok(agent) => agent,
                 // An existing name may belong to another credential. A new name is refused only for lack of rights.
                 Err(error) if error.code == "denied" && is_known => {

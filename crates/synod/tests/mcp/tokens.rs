@@ -46,7 +46,7 @@ fn a_model_lifts_no_limit_and_answers_no_question_unless_it_is_an_admin() {
 
 #[test]
 fn another_name_is_no_way_out_of_a_pause_or_a_revocation() {
-    for stop in ["pause --agent wren", "space revoke wren"] {
+    for stop in ["pause --agent wren", "space revoke heron"] {
         let house = House::open();
         let mut proxy = Proxy::open(&house, &[]);
         for name in ["heron", "wren"] {
@@ -91,4 +91,51 @@ fn the_name_of_a_person_gives_neither_her_rights_nor_her_token() {
     assert!(told.as_ref().is_some_and(|text| text.starts_with("denied")), "{told:?}");
     let mut own = house.command(&["fleet", "unprotect", "kv.put"]);
     assert!(own.env("SYNOD_TOKEN", token.as_str().unwrap()).output().unwrap().status.success());
+}
+
+#[test]
+fn a_model_takes_no_name_of_another_credential() {
+    let house = House::open();
+    house.ask("agent token billing");
+    for words in [&[][..], &["--as", "intern"]] {
+        let mut proxy = Proxy::open(&house, words);
+        let told = proxy.call("join", json!({"name": "billing"}));
+        assert!(told.error && told.text.starts_with("denied: `billing` is another agent"), "{told:?}");
+        assert!(!proxy.call("join", json!({})).error);
+    }
+}
+
+#[test]
+fn the_names_of_one_model_have_one_vote() {
+    let house = House::open();
+    let ballot = house.ask("ballot open release go? --voters u1,u2,u3")["ballot"].take();
+    let mut proxy = Proxy::open(&house, &["--tools", "decide"]);
+    let refused = ["u1", "u2"].map(|name| {
+        assert!(!proxy.call("join", json!({"name": name})).error);
+        proxy.call("vote", json!({"ballot": ballot, "choice": "yes"})).error
+    });
+    assert_eq!(refused, [false, true]);
+}
+
+#[test]
+fn an_agent_with_fewer_rights_gets_no_new_token() {
+    for rights in ["agent --prefixes build-", "reader"] {
+        let house = House::open();
+        house.ask("agent token wren");
+        house.ask(&format!("space grant wren {rights}"));
+        let told = Proxy::open(&house, &["--as", "wren"]).call("next_work", json!({}));
+        assert!(told.error && told.text.contains("has fewer rights"), "{told:?}");
+    }
+}
+
+#[test]
+fn what_a_model_says_in_a_task_is_erased_with_it() {
+    let house = House::open();
+    house.ask("queue push work 1 --labels customer=1");
+    let mut proxy = Proxy::open(&house, &["--as", "wren"]);
+    let task = proxy.data("next_work", json!({}))["task"].take();
+    proxy.data("say", json!({"to": "people", "text": "12 Heron Lane"}));
+    proxy.data("done", json!({"task": task}));
+    house.ask("redact --label customer=1 --reason asked --yes");
+    assert_eq!(house.run(&["redact", "--containing", "Heron Lane", "--reason", "r", "--yes"]).exit, 3);
 }

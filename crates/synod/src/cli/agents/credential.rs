@@ -16,7 +16,7 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use synod_client::Space;
 use synod_client::verbs::agent;
-use synod_client::verbs::space::{Me, MeReply, Rights};
+use synod_client::verbs::space::{Me, MeReply, Rights, RightsPrincipal};
 use synod_node::task::blocking;
 
 /// The `owner` of the principals that are made here.
@@ -94,11 +94,25 @@ impl Issuer {
 
     /// Whether this principal and its newest token were made here; `None` if there is no such principal.
     pub async fn is_own(&self, principal: &str) -> Result<Option<bool>, Failure> {
-        let rows = self.space.send(&Rights {}).await?.principals;
-        let row = rows.into_iter().find(|row| row.principal == principal);
+        let row = self.rights(principal).await?;
         // `synod agent token` keeps the owner, but leaves no former token.
         let is_made = |owner: Option<&str>, former: Option<_>| owner == Some(OWNER) && former.is_some();
         Ok(row.map(|row| is_made(row.owner.as_deref(), row.former_until) && row.role == "agent"))
+    }
+
+    /// Whether a name belongs to a credential that a person has made.
+    pub async fn is_taken(&self, name: &str) -> Result<bool, Failure> {
+        let principal = match self.space.send(&agent::Show { agent: name.into() }).await {
+            Err(error) if error.is("not_found") => name.to_owned(),
+            shown => shown?.principal,
+        };
+        let is_foreign = principal != self.principal && self.is_own(&principal).await? == Some(false);
+        Ok(is_foreign || self.is_own(name).await? == Some(false))
+    }
+
+    async fn rights(&self, principal: &str) -> Result<Option<RightsPrincipal>, Failure> {
+        let rows = self.space.send(&Rights {}).await?.principals;
+        Ok(rows.into_iter().find(|row| row.principal == principal))
     }
 
     /// Whether the node knows a token.
@@ -147,6 +161,13 @@ impl Issuer {
         let parent = format!("{name}-keeper");
         if is_free {
             return Ok(name.to_owned());
+        }
+        let is_narrow =
+            |row: RightsPrincipal| !row.prefixes.is_empty() || !["agent", "admin"].contains(&&*row.role);
+        if self.rights(name).await?.is_some_and(is_narrow) {
+            return Err(Failure::refused(format!(
+                "`{name}` has fewer rights than a new token would have; set $SYNOD_TOKEN to its token"
+            )));
         }
         if name == self.principal || self.is_own(&parent).await? == Some(false) {
             return Err(Failure::refused(format!(

@@ -22,7 +22,7 @@ use std::time::Duration;
 use synod_client::repository::Paths;
 use synod_client::{Options, Space, Synod, git, land, seat};
 use synod_mcp::error::ToolError;
-use synod_mcp::member::{Enroll, SeatAt, UNASKED, Wish};
+use synod_mcp::member::{Enroll, Naming, SeatAt, UNASKED, Wish};
 use synod_mcp::stdio;
 use synod_mcp::tools::Group;
 use tokio::sync::Mutex;
@@ -119,17 +119,24 @@ pub async fn run(place: &Place, matches: &ArgMatches) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// The name that the model has or was given, and the space with its token once that is made.
-type Identity = Option<(String, Option<Space>)>;
+/// Who the model is.
+struct Identity {
+    /// The name that it has or was given.
+    name: Option<String>,
+    /// The space with its token, once that is made.
+    space: Option<Space>,
+    /// Whether a person or the model has chosen a name. All later names use the token of that one.
+    is_settled: bool,
+}
 
 fn enroll(place: Place, wish: &Wish) -> Enroll {
-    let given = wish.name.as_ref().and_then(|handle| handle.split('@').next());
-    let (place, identity) =
-        (Arc::new(place), Arc::new(Mutex::new(given.map(|name| (name.to_owned(), None)))));
-    Box::new(move |name| {
+    let name = wish.name.as_ref().and_then(|handle| handle.split('@').next()).map(str::to_owned);
+    let identity = Identity { is_settled: name.is_some(), name, space: None };
+    let (place, identity) = (Arc::new(place), Arc::new(Mutex::new(identity)));
+    Box::new(move |name, naming| {
         let (place, identity) = (place.clone(), identity.clone());
         Box::pin(async move {
-            let space = assume(&place, &mut *identity.lock().await, name).await;
+            let space = assume(&place, &mut *identity.lock().await, name, naming).await;
             space.map_err(|Failure { exit, code, text, .. }| {
                 // The advice for a node that is away is meant for people.
                 let text =
@@ -143,14 +150,20 @@ fn enroll(place: Place, wish: &Wish) -> Enroll {
 }
 
 /// The space with the token for a name. Another name is no way out of a pause, a budget or a revocation.
-async fn assume(place: &Place, identity: &mut Identity, name: String) -> Result<Space, Failure> {
-    if let Some((_, Some(space))) = identity.as_ref().filter(|(own, _)| *own == name) {
+async fn assume(
+    place: &Place,
+    identity: &mut Identity,
+    name: String,
+    naming: Naming,
+) -> Result<Space, Failure> {
+    let former = identity.name.clone().filter(|former| *former != name);
+    if let Some(space) = identity.space.as_ref().filter(|_| former.is_none()) {
         return Ok(space.clone());
     }
     let owners = || Place { agent: None, ..place.clone() }.space();
     let Some(issuer) = Issuer::of(place).await? else { return owners() };
-    if let Some((former, space)) = identity.as_ref().filter(|(former, _)| *former != name) {
-        let stop = match Pending::of(&space.clone().map_or_else(owners, Ok)?, former, &[]).await {
+    if let Some(former) = &former {
+        let stop = match Pending::of(&identity.space.clone().map_or_else(owners, Ok)?, former, &[]).await {
             Err(error) if error.is("not_found") => None,
             pending => pending?.stop,
         };
@@ -160,7 +173,19 @@ async fn assume(place: &Place, identity: &mut Identity, name: String) -> Result<
             )));
         }
     }
-    let space = issuer.client(&issuer.credential(&name).await?.token)?;
-    *identity = Some((name, Some(space.clone())));
+    let taken =
+        || Failure::refused(format!("`{name}` is another agent or a person; call join with another `name`"));
+    let first = identity.name.as_deref().filter(|_| identity.is_settled);
+    let space = match (first, &identity.space) {
+        (Some(_), Some(space)) => space.clone(),
+        (None, _) if issuer.is_taken(&name).await? => return Err(taken()),
+        _ => issuer.client(&issuer.credential(first.unwrap_or(&name)).await?.token)?,
+    };
+    if identity.is_settled && former.is_some() {
+        let tried = space.agent(&name).heartbeat().await;
+        tried.map_err(|error| if error.is("denied") { taken() } else { error.into() })?;
+    }
+    let is_settled = identity.is_settled || naming == Naming::Chosen;
+    *identity = Identity { name: Some(name), space: Some(space.clone()), is_settled };
     Ok(space)
 }
