@@ -102,6 +102,8 @@ impl Issuer {
 
     /// Whether a name belongs to a credential that a person has made.
     pub async fn is_taken(&self, name: &str) -> Result<bool, Failure> {
+        // A principal that another process is still enrolling looks like one of a person.
+        let _lock = self.key().await?;
         let principal = match self.space.send(&agent::Show { agent: name.into() }).await {
             Err(error) if error.is("not_found") => name.to_owned(),
             shown => shown?.principal,
