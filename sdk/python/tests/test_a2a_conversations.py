@@ -50,7 +50,8 @@ def test_a_task_has_its_whole_history(client: Client, ann: Caller, node: Node) -
     assert said(ann.call("ListTasks", historyLength="2", pageSize="1", status=3)["tasks"][0]) == whole[-2:]
     assert client.queue.show(int(task)).answer == long
     run(client, SYNOD, "redact", "--task", task, "--reason", "asked", "--yes")
-    assert said(ann.call("GetTask", id=task)) == [whole[1], whole[3], "AGENT The result of the task was erased."]
+    questions = ["AGENT [erased]\nOptions: [erased], [erased]", "AGENT [erased]"]
+    assert said(ann.call("GetTask", id=task)) == [*questions, "AGENT The result of the task was erased."]
 
 
 def test_callers_share_no_context_and_no_references(client: Client, ann: Caller) -> None:
