@@ -305,12 +305,11 @@ impl Blobs {
         }
     }
 
-    /// Whether a blob exists, and nothing keeps it but so many bodies that mention it and so many that name it.
-    pub fn is_kept_by(&self, hash: &Digest, [mentions, names]: [u64; 2]) -> bool {
-        let named = self.tables.named.get(&content::named(hash)).copied().unwrap_or(0);
-        let serial = self.tables.hashes.get(hash).copied().filter(|_| named <= names);
+    /// Whether a blob exists, and nothing but so many bodies keeps it.
+    pub fn is_kept_by(&self, hash: &Digest, bodies: u64) -> bool {
+        let serial = self.tables.hashes.get(hash).copied();
         serial.is_some_and(|it| {
-            self.mentions(it) <= mentions && self.tables.rows.get(it).is_some_and(|row| !row.pinned)
+            self.mentions(it) <= bodies && self.tables.rows.get(it).is_some_and(|row| !row.pinned)
         })
     }
 

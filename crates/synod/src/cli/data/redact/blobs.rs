@@ -55,9 +55,9 @@ impl Mentioned {
         let own = self.counts(fold, tasks, &places.collect());
         let is_own = |hash: &Digest| {
             let forms = [*hash, content::named(hash)];
-            let counts = forms.map(|listed| own.get(&listed).copied().unwrap_or(0));
+            let bodies = forms.iter().filter_map(|listed| own.get(listed)).sum();
             !forms.iter().any(|listed| foreign.contains(listed))
-                && fold.machines.blob.is_kept_by(hash, counts)
+                && fold.machines.blob.is_kept_by(hash, bodies)
         };
         let mut blobs = BTreeMap::<String, bool>::new();
         for (listed, is_result) in self.blobs.iter().filter(|_| !tasks.is_empty()) {
